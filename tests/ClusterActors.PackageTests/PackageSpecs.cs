@@ -167,6 +167,28 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [Fact]
+    public void The_tool_has_a_newer_Akka_than_the_packages_require_and_they_exclude_the_betas_of_the_next_version()
+    {
+        var manifest = Read(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Actors.*.nupkg")), ".nuspec");
+        var tool = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Node.any.*.nupkg"));
+
+        Assert.Contains("id=\"Akka.Remote\" version=\"[1.5.74, 1.6.0-0)\"", manifest, StringComparison.Ordinal);
+        Assert.Contains("\"Akka.Remote/1.5.75\"", Read(tool, "ClusterActors.Node.deps.json"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_only_preview_that_a_package_needs_is_the_exporter_for_Prometheus()
+    {
+        var previews = Directory.GetFiles(_packages.Within("packages"), "*.nupkg")
+            .SelectMany(file => XDocument.Parse(Read(file, ".nuspec")).Descendants().Where(element => element.Name.LocalName == "dependency"))
+            .Where(dependency => dependency.Attribute("version")!.Value.Split(',')[0].Contains('-', StringComparison.Ordinal))
+            .Select(dependency => dependency.Attribute("id")!.Value)
+            .Where(id => !id.StartsWith("ClusterActors.", StringComparison.Ordinal));
+
+        Assert.Equal(["OpenTelemetry.Exporter.Prometheus.AspNetCore"], previews.Distinct());
+    }
+
+    [Fact]
     public async Task A_package_that_contains_other_software_carries_its_notices()
     {
         var withOthers = new List<string>();
