@@ -36,6 +36,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     private readonly OperatorRequests _requests;
     private readonly Queue<LeadershipInput> _inputs = new();
     private ImmutableDictionary<string, KnownServer> _servers = ImmutableDictionary<string, KnownServer>.Empty;
+    private ImmutableDictionary<IActorRef, NameMismatch> _mismatches = ImmutableDictionary<IActorRef, NameMismatch>.Empty;
     private LeadershipState _state = null!;
     private IActorRef _store = ActorRefs.Nobody;
     private IActorRef _registers = ActorRefs.Nobody;
@@ -56,7 +57,7 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
 
     public IStash Stash { get; set; } = null!;
 
-    private LeadershipSnapshot Snapshot => new(_state, _options.Node, _servers);
+    private LeadershipSnapshot Snapshot => new(_state, _options.Node, _servers) { Mismatches = _mismatches.IsEmpty ? [] : _mismatches.Values };
 
     private TimeSpan Now => _options.Gate.Now;
 
@@ -323,12 +324,18 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
     private void HandleStatus(LeadershipEvents.StatusReceived incoming)
     {
         var status = incoming.Status;
-        if (!incoming.Accepted && _routes.NameOf(incoming.Link) is { } dialed && dialed != status.Address)
-            _notices.WriteNameMismatch(dialed, status.Address, Now);
 
         // A server that changes its name must not be counted twice.
         if (_routes.NameOf(incoming.Link) is { } before && before != status.Address)
+        {
             Forget(incoming.Link);
+            if (!incoming.Accepted)
+            {
+                _notices.WriteNameMismatch(before, status.Address, Now);
+                _mismatches = _mismatches.SetItem(incoming.Link, new NameMismatch(before, status.Address));
+            }
+        }
+
         var isNew = _routes.Add(status.Address, incoming.Link, incoming.Accepted);
         if (isNew)
             Context.Watch(incoming.Link);
@@ -374,6 +381,12 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
 
     private void Forget(IActorRef link)
     {
+        if (_mismatches.ContainsKey(link))
+        {
+            _mismatches = _mismatches.Remove(link);
+            Publish();
+        }
+
         if (_routes.Remove(link) is not { } name)
             return;
         if (!_routes.HasAccepted(name) && _state.Workers.Contains(name))

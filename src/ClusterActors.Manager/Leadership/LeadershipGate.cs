@@ -91,6 +91,9 @@ internal sealed class LeadershipGate(TimeProvider clock)
 /// <param name="Servers">The status that other servers reported, by cluster address.</param>
 internal sealed record LeadershipSnapshot(LeadershipState State, string Node, ImmutableDictionary<string, KnownServer> Servers)
 {
+    /// <summary>The servers that are linked now, and that call themselves by another address than the one that was dialed.</summary>
+    public IEnumerable<NameMismatch> Mismatches { get; init; } = [];
+
     /// <summary>Returns the node id for a cluster address, or the address if that server has not reported its id.</summary>
     public string NodeOf(string name) => name == State.Self.Node ? Node : Servers.GetValueOrDefault(name)?.Status.Node ?? name;
 
@@ -98,6 +101,9 @@ internal sealed record LeadershipSnapshot(LeadershipState State, string Node, Im
     public ImmutableHashSet<string> RunningWorkers(TimeSpan now) =>
         [.. Servers.Values.Where(server => server.IsWorker && server.IsCurrent(now)).Select(server => server.Status.Node)];
 }
+
+/// <summary>A server that was dialed as <paramref name="Dialed"/>, and has sent <paramref name="Name"/> as its cluster address.</summary>
+internal sealed record NameMismatch(string Dialed, string Name);
 
 /// <summary>Explains why there is no leader, as far as this node knows.</summary>
 internal static class NoLeader
@@ -112,9 +118,8 @@ internal static class NoLeader
         var reached = voters.Voters.Where(name => IsReached(newest, name)).ToArray();
         if (reached.Length < voters.Majority)
         {
-            var missing = string.Join(", ", voters.Voters.Except(reached).Select(newest.NodeOf));
             return Invariant($"{reached.Length} of {voters.Voters.Length} voters can be reached and {voters.Majority} are needed; ")
-                + $"{missing} cannot be reached (if they are permanently lost, use force-authority)";
+                + string.Join("; ", ExplainMissing(newest, [.. voters.Voters.Except(reached)]));
         }
 
         var outside = reached.Where(name => !IsAdmitted(newest, name)).Select(newest.NodeOf).ToArray();
@@ -133,6 +138,24 @@ internal static class NoLeader
         if (state.Voter is { LeaseHolder: { } holder } bound && bound.LeaseUntil > now)
             return Invariant($"the lease of {newest.NodeOf(holder.Node)} expires in {(bound.LeaseUntil - now).TotalSeconds:0.#} s");
         return "an election is due";
+    }
+
+    private static IEnumerable<string> ExplainMissing(LeadershipSnapshot newest, string[] missing)
+    {
+        // A server that calls itself another voter is that voter, so it does not stand for the missing one.
+        var voters = newest.State.Voters;
+        var renamed = newest.Mismatches.Where(each => missing.Contains(each.Dialed) && !voters.Voters.Contains(each.Name))
+            .DistinctBy(each => each.Dialed).OrderBy(each => each.Dialed, StringComparer.Ordinal).ToList();
+        foreach (var (dialed, name) in renamed)
+        {
+            yield return $"the server dialed as {dialed} calls itself {name}, so it does not vote "
+                + "(if its host has changed, set its clustersHost to the old value)";
+        }
+
+        var lost = missing.Except(renamed.Select(each => each.Dialed)).Select(newest.NodeOf).ToList();
+        var lacksMajority = voters.Voters.Length - lost.Count < voters.Majority;
+        if (lost.Count > 0)
+            yield return $"{string.Join(", ", lost)} cannot be reached{(lacksMajority ? " (if they are permanently lost, use force-authority)" : "")}";
     }
 
     private static bool IsReached(LeadershipSnapshot newest, string name) =>

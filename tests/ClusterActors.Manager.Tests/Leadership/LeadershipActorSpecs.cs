@@ -126,6 +126,26 @@ public sealed class LeadershipActorSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_voter_with_another_address_is_the_reason_for_no_leader_until_its_link_closes()
+    {
+        var node = _fleet.Start("m:1", ["m:1", "m:2"]);
+        var link = new ScriptedActor(_fleet.System, "link");
+
+        node.Authority.Tell(new LeadershipEvents.LinkOpened(link.Ref, "m:2"));
+        node.Authority.Tell(new LeadershipEvents.StatusReceived(link.Ref, Accepted: false, Standing("new:2", role: 2)));
+
+        await _fleet.HasLoggedAsync("The server dialed as m:2 calls itself new:2");
+        await Eventually.HoldsAsync(() => Why().Contains("the server dialed as m:2 calls itself new:2", StringComparison.Ordinal), Why);
+        Assert.DoesNotContain("force-authority", Why(), StringComparison.Ordinal);
+
+        _fleet.System.Stop(link.Ref);
+
+        await Eventually.HoldsAsync(() => Why().Contains("m:2 cannot be reached (if they are permanently lost", StringComparison.Ordinal), Why);
+
+        string Why() => NoLeader.Why(node.Gate.Newest!, node.Gate.Now);
+    }
+
+    [Fact]
     public async Task A_worker_is_removed_when_its_last_link_closes()
     {
         var holder = await HolderAsync();

@@ -15,11 +15,33 @@ public class NoLeaderSpecs
     private static string Why(AuthorityDriver node, params KnownServer[] servers) => NoLeader.Why(
         new LeadershipSnapshot(node.State, "n0", servers.ToImmutableDictionary(server => server.Status.Address)), node.Now);
 
+    private static string WhyWith(NameMismatch mismatch)
+    {
+        var node = Voter(rank: 0);
+        return NoLeader.Why(new LeadershipSnapshot(node.State, "n0", ImmutableDictionary<string, KnownServer>.Empty) { Mismatches = [mismatch] }, node.Now);
+    }
+
     [Fact]
     public void Voters_that_cannot_be_reached_are_named_as_far_as_their_ids_are_known() =>
         Assert.Equal(
             "1 of 3 voters can be reached and 2 are needed; n1, m2 cannot be reached (if they are permanently lost, use force-authority)",
             Why(Voter(rank: 0), Server("m1", linked: false)));
+
+    [Fact]
+    public void A_running_voter_with_another_address_is_named_and_force_is_not_advised() =>
+        Assert.Equal(
+            "1 of 3 voters can be reached and 2 are needed; the server dialed as m1 calls itself new:1, so it does not vote "
+                + "(if its host has changed, set its clustersHost to the old value); m2 cannot be reached",
+            WhyWith(new NameMismatch("m1", "new:1")));
+
+    [Theory]
+    [InlineData("m1", "m0")]
+    [InlineData("other:1", "new:1")]
+    public void An_alias_of_another_voter_or_of_a_stranger_does_not_stand_for_a_missing_voter(string dialed, string name) =>
+        Assert.EndsWith(
+            "; m1, m2 cannot be reached (if they are permanently lost, use force-authority)",
+            WhyWith(new NameMismatch(dialed, name)),
+            StringComparison.Ordinal);
 
     [Fact]
     public void A_node_that_does_not_vote_counts_only_the_others() =>
