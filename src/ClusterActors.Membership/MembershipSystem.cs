@@ -119,6 +119,7 @@ internal sealed class MembershipSystem : IDisposable
             $"An actor of AddFleetActors needs another name: {name.Message} "
             + $"The node itself uses {LeaseActor.Name}, rooms, guest-rooms, busy-shards, and names that begin with room- or fleet-."),
         InvalidSettingsException invalid => invalid,
+        TaskCanceledException => new StartupException("the start of its rooms or actors has timed out, or was canceled"),
         var cause => new StartupException($"its rooms or actors cannot start: {cause.Message}"),
     };
 
@@ -140,7 +141,7 @@ internal sealed class MembershipSystem : IDisposable
 
             // A busy machine can miss one of Akka's timeouts.
             throw cause is TimeoutException or AskTimeoutException or OperationCanceledException
-                ? new StartupException(cause.Message)
+                ? new StartupException(cause is OperationCanceledException ? "the start of Akka.NET has timed out" : cause.Message)
                 : new InvalidSettingsException($"Akka.NET cannot start with these settings: {cause.Message}");
         }
     }
