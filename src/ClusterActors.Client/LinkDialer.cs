@@ -353,6 +353,8 @@ internal sealed class LinkDialer(ClientSettings settings, int maxMessageBytes, T
 /// <summary>Describes a socket error as text that follows the peer's address.</summary>
 internal static class SocketErrorText
 {
+    public const string Unresolved = "is a name that cannot be resolved";
+
     public static string Of(Exception failure)
     {
         var socket = failure as SocketException ?? failure.InnerException as SocketException;
@@ -360,7 +362,7 @@ internal static class SocketErrorText
         {
             SocketError.ConnectionRefused => "refuses connections (is the server running, and is this its port?)",
             SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown => "broke the connection",
-            SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "is a name that cannot be resolved",
+            SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => Unresolved,
             SocketError.HostUnreachable or SocketError.NetworkUnreachable or SocketError.AddressNotAvailable =>
                 "cannot be reached over the network",
             SocketError.TimedOut => "does not answer",

@@ -83,7 +83,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         foreach (var node in _nodes)
         {
             if (options.ResumesAfter is not null
-                && (await ReadProgramAsync(node, cancellation))?.Uptime < options.ResumesAfter + console.Time.GetElapsedTime(start))
+                && (await ReadProgramAsync(node, cancellation)).Program?.Uptime < options.ResumesAfter + console.Time.GetElapsedTime(start))
                 Show(node.Name, "skipped", "skipped: it has already restarted");
             else
                 pending.Add(node);
@@ -119,9 +119,13 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
             NodeProgram? program = null;
             await WaitAsync(
                 node.Name,
-                async () => (program = await ReadProgramAsync(node, cancellation)) is null || program.Uptime > console.Time.GetElapsedTime(start)
-                    ? "it has not started again"
-                    : null,
+                async () =>
+                {
+                    (program, var isUnresolved) = await ReadProgramAsync(node, cancellation);
+                    if (isUnresolved)
+                        return $"its name '{node.Host}' cannot be resolved here, and 'rollout' must reach each manager by the name that it advertises";
+                    return program is null || program.Uptime > console.Time.GetElapsedTime(start) ? "it has not started again" : null;
+                },
                 cancellation);
             Show(
                 node.Name,
@@ -257,26 +261,26 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         return (await client.ViewAsync(cancellation), data);
     }
 
-    /// <summary>Returns the program of a node that is up; otherwise null.</summary>
-    private async Task<NodeProgram?> ReadProgramAsync(RolloutNode node, CancellationToken cancellation)
+    /// <summary>Returns the program of a node that is up, or else null and whether the lookup of a dedicated manager's name has failed.</summary>
+    private async Task<(NodeProgram? Program, bool IsUnresolved)> ReadProgramAsync(RolloutNode node, CancellationToken cancellation)
     {
         try
         {
             if (node.IsWorker)
             {
                 return RolloutRules.Find(await client.ViewAsync(cancellation), node.Name) is { State: ServerState.Up } server
-                    ? new NodeProgram(server.Report.Release, RolloutRules.UptimeOf(server), server.Report.HandlerVersion)
-                    : null;
+                    ? (new NodeProgram(server.Report.Release, RolloutRules.UptimeOf(server), server.Report.HandlerVersion), false)
+                    : (null, false);
             }
 
             // A leader of version 0.6 does not pass on the version of a voter.
             await using var manager = connect(node.Manager!.Value);
             var own = (await manager.ViewAsync(cancellation)).Voters.FirstOrDefault(voter => voter.Node == node.Name);
-            return own is null ? null : new NodeProgram(own.Release, own.Uptime is { } uptime ? TimeSpan.FromMilliseconds((double)uptime) : null);
+            return (own is null ? null : new NodeProgram(own.Release, own.Uptime is { } uptime ? TimeSpan.FromMilliseconds((double)uptime) : null), false);
         }
         catch (FleetException failure) when (failure is not RequestRefusedException)
         {
-            return null;
+            return (null, !node.IsWorker && failure is ManagerUnreachableException { Attempts: [.., { Reason: SocketErrorText.Unresolved }] });
         }
     }
 
