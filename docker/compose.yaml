@@ -4,6 +4,7 @@
 #   docker compose -f docker/compose.yaml up --build
 # To show the fleet's status or send commands:
 #   docker compose -f docker/compose.yaml exec manager-1 clusteractors status
+# docs/operate/service.md shows how to upgrade the fleet and how to back it up.
 # The dashboard is at http://127.0.0.1:9280/ and http://127.0.0.1:9281/. Sign in with the content of docker/fleet.secret.
 #
 # The fleet survives the loss of either manager, because worker-1 is the third voter (CLUSTERS_WITNESS). Votes are stored
