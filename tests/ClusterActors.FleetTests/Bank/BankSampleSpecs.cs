@@ -11,6 +11,7 @@ public sealed class BankSampleSpecs
     public async Task A_payment_during_a_restart_reaches_the_table_once_and_a_removed_owner_is_refused()
     {
         Requires.Linux("signals");
+        SampleBank.RequireItsRuntime();
         Skip.IfNot(Browser.IsThere, "needs chromium");
         using var data = new ScratchFolder();
         var port = FreePort.Next();
