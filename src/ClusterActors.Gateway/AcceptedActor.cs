@@ -54,7 +54,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
         else if (message is not IdleConnectionProbe.Begun call)
             base.OnMessage(message);
         else if (_counted && (call.Slots == slots || call.Slots.Equals(_from)))
-            ProbeSoon(IdleConnectionProbe.ProbeAfter, IdleConnectionProbe.ProbeTimeout);
+            ProbeSoon();
     }
 
     protected override void OnDisconnected(ConnectionEvents.Disconnected disconnected)

@@ -4,21 +4,17 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
+using ClusterActors.Gateway.Ending;
 using ClusterActors.Gateway.Links;
-using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Actors.Gateway;
 
-/// <summary>
-/// A connection that carries frames after a handshake. States: Opening (until the handshake completes, fails or times out),
-/// Open (until a close frame of either side, a violation, an idle timeout or a disconnect) and Closing (until all output
-/// is sent and the peer has closed, or the close times out).
-/// </summary>
+/// <summary>A connection that carries frames after a handshake. <see cref="EndState"/> decides how it ends.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop releases the reader's buffer.")]
-internal abstract class FramedActor(Connection connection, GatewaySettings settings) : ConnectionActor(connection)
+internal abstract partial class FramedActor(Connection connection, GatewaySettings settings) : ConnectionActor(connection)
 {
     /// <summary>Closes the connection gracefully.</summary>
     /// <param name="Code">Status code of the close frame (RFC 6455 section 7.4.1).</param>
@@ -43,11 +39,6 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     private FrameReader? _frames;
     private PeerStream? _stream;
     private TimeSpan? _idleTimeout = settings.IdleTimeout;
-    private CloseRequest? _closeRequest;
-    private int? _peerCode;
-    private TimeSpan? _probeTimeout;
-    private bool _pinged;
-    private bool _isCloseLimited;
     private bool _reading;
 
     protected GatewaySettings Settings { get; } = settings;
@@ -56,22 +47,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected ReadThrottle? Throttle { get; set; }
 
     /// <summary>Whether the handshake is complete.</summary>
-    protected bool IsOpen => _frames is not null;
-
-    /// <summary>The close reason of either side, once it is known.</summary>
-    protected string? EndReason { get; private set; }
-
-    /// <summary>This side's close code; null until it closes, or if the peer closed first.</summary>
-    protected int? OwnCode => _closeRequest?.Code;
-
-    /// <summary>Whether the peer has sent a close frame.</summary>
-    protected bool HasPeerClosed => _peerCode is not null;
-
-    /// <summary>Whether the peer closed with code 1001, "going away" (RFC 6455 section 7.4.1).</summary>
-    protected bool HasPeerLeft { get; private set; }
-
-    /// <summary>Whether the connection ends only because this node is shutting down.</summary>
-    protected bool IsClosedByShutdown { get; private set; }
+    protected bool IsOpen => State.Phase != EndPhase.Opening;
 
     /// <summary>Whether a message is being processed elsewhere, so that a close must wait for its reply.</summary>
     protected virtual bool IsBusy => false;
@@ -81,9 +57,6 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
     /// <summary>Whether the subclass can take more input.</summary>
     protected virtual bool WantsInput => !IsBusy;
-
-    /// <summary>Whether either side has asked to close the connection.</summary>
-    protected bool IsCloseRequested => _closeRequest is not null || _peerCode is not null;
 
     /// <summary>Whether an idle peer is pinged and disconnected.</summary>
     protected virtual bool ProbesIdle => true;
@@ -101,7 +74,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected override void PreStart()
     {
         base.PreStart();
-        Connection.SetDeadline(Settings.HandshakeTimeout);
+        Apply(State.OnStarted(Settings.HandshakeTimeout));
     }
 
     protected override void PostStop()
@@ -145,11 +118,11 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
     protected void BeginFrames(FrameRules rules)
     {
         _frames = new FrameReader(rules);
+        Apply(State.OnOpened());
         Connection.MessageArrived();
 
         // Existing CshBBrain servers lose a frame that comes in the same segment as the response (PROTOCOL.md section 5).
         Connection.FlushOutput();
-        Connection.SetDeadline(null);
         OnOpened();
         if (ProbesIdle)
             Connection.SetIdleLimit(PingAfter);
@@ -178,11 +151,6 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         Leave(SecretWithdrawn);
     }
 
-    /// <summary>Whether a peer that has gone has left a close frame in the unread input; null if that is not known yet.</summary>
-    /// <remarks>Without the memory to find out, it assumes a close frame, so that no message is lost.</remarks>
-    protected bool? HasUnreadCloseFrame() =>
-        Connection.PeekToEnd() is { } input ? _frames!.HasCloseFrame(input) : Connection.RoomToPeek > 0 ? null : true;
-
     /// <summary>Applies a changed <see cref="MaxMessageBytes"/> from the next message on.</summary>
     protected void AllowMessages() => _frames!.Allow(MaxMessageBytes);
 
@@ -204,21 +172,6 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
         owner.Tell(opened);
     }
 
-    /// <summary>Closes the connection after a refusal was written.</summary>
-    protected void Refused(string reason)
-    {
-        EndReason = reason;
-        Connection.Close();
-    }
-
-    /// <summary>Sends a close frame after the replies to the messages in progress.</summary>
-    protected void CloseWith(int code, string reason)
-    {
-        _closeRequest ??= new CloseRequest(code, reason);
-        EndReason ??= reason;
-        CloseWhenIdle();
-    }
-
     /// <summary>Resumes reading, unless the connection is busy or throttled. Both call this again when they end.</summary>
     protected void ResumeIfReady()
     {
@@ -226,130 +179,15 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
             Connection.ResumeReading();
     }
 
-    /// <summary>To be called when <see cref="IsBusy"/> has become false.</summary>
-    protected void CloseWhenIdle()
-    {
-        // During a read, it is not yet known whether there will be a reply to wait for.
-        if (_reading || !IsCloseRequested || Connection.IsClosing)
-            return;
-        if (IsBusy)
-            OnCloseDelayed();
-        else
-            CloseNow();
-    }
-
-    /// <summary>A requested close has to wait until <see cref="IsBusy"/> is false.</summary>
-    protected virtual void OnCloseDelayed()
-    {
-    }
-
-    /// <summary>The close frame is about to be written. Nothing may be sent after this call.</summary>
-    protected virtual void OnClosing()
-    {
-    }
-
-    /// <summary>Completes a delayed close after a timeout even if the connection is still busy. The first limit holds.</summary>
-    protected void LimitClose(TimeSpan timeout)
-    {
-        if (_isCloseLimited)
-            return;
-        _isCloseLimited = true;
-        Connection.SetDeadline(timeout);
-    }
-
-    /// <summary>Restarts the timeout of <see cref="LimitClose"/>.</summary>
-    protected void ExtendClose(TimeSpan timeout)
-    {
-        if (_isCloseLimited)
-            Connection.SetDeadline(timeout);
-    }
-
-    /// <summary>Called when the peer has not answered a ping in time. The connection is closed afterwards.</summary>
-    protected virtual void OnLost()
-    {
-    }
-
-    /// <summary>
-    /// Checks early whether an idle peer is alive, and disconnects it if not. A peer that must not be pinged is probed at
-    /// the TCP level.
-    /// </summary>
-    /// <param name="silence">The idle time before the check.</param>
-    /// <param name="limit">How long the peer has to respond.</param>
-    protected void ProbeSoon(TimeSpan silence, TimeSpan limit)
-    {
-        if (!IsOpen || Connection.IsClosing || IsBusy || _stream is not null || _isCloseLimited || _probeTimeout is not null)
-            return;
-        _probeTimeout = limit;
-        if (MayPing && !_pinged)
-        {
-            Connection.SetIdleLimit(silence);
-            return;
-        }
-
-        if (!MayPing)
-            Connection.Probe.Begin();
-        Connection.SetDeadline(limit);
-    }
-
     protected sealed override int OnBytes(Span<byte> bytes, out int needed)
     {
-        _pinged = false;
-        if (_probeTimeout is not null)
-            StopProbing();
+        if (State.Liveness != Liveness.Active)
+            Apply(State.OnInput());
         _reading = true;
         var consumed = ReadFrames(bytes, out needed);
         _reading = false;
         CloseWhenIdle();
         return consumed;
-    }
-
-    protected sealed override void OnIdle()
-    {
-        if (IsOpen && !Connection.IsClosing)
-            OnSilent();
-    }
-
-    /// <summary>Pings an idle peer, and closes the connection if there is no response.</summary>
-    protected virtual void OnSilent()
-    {
-        if (_pinged)
-            return;
-        _pinged = true;
-        FrameWriter.WritePing(Connection.Output);
-        Connection.SetDeadline(_probeTimeout ?? (_idleTimeout - PingAfter));
-    }
-
-    protected override void OnDeadline()
-    {
-        if (!IsOpen)
-        {
-            var reason = $"the handshake was not complete within {Settings.HandshakeTimeout.TotalSeconds:0.#} s";
-            OnOpeningRefused(late: true, reason);
-            Refused(reason);
-        }
-        else if (_isCloseLimited)
-        {
-            if (!Connection.IsClosing)
-                CloseNow();
-        }
-        else if (_probeTimeout is { } limit && !MayPing)
-        {
-            var isLost = Connection.Probe.IsSilentFor(limit);
-            StopProbing();
-            if (isLost)
-                GiveUp("nothing received", Connection.IdleTime);
-        }
-        else if (_probeTimeout is { } time && _pinged && (Connection.PendingOutput > 0 || Connection.Probe.IsReceiving(time)))
-        {
-            // The ping is queued after undelivered output. A peer that reads nothing is closed as a slow consumer.
-            Connection.SetDeadline(time);
-        }
-        else if (_pinged && (!IsBusy || ReadsWhileBusy))
-        {
-            // A peer that reads nothing does not see the ping either.
-            var what = _stream is not null && Connection.PendingOutput > 0 ? "the peer read nothing" : "nothing received";
-            GiveUp(what, _probeTimeout is null ? _idleTimeout!.Value : Connection.IdleTime);
-        }
     }
 
     protected override void OnMessageGivenUp(ConnectionEvents.MessageGivenUp givenUp)
@@ -399,55 +237,7 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
 
     /// <summary>Whether to read the next frame. A subclass that waits for a reply returns false and pauses reading.</summary>
     protected virtual bool MayRead() =>
-        !Connection.IsClosing && _closeRequest is null && _peerCode is null && _stream is not { IsFull: true } && Throttle is not { IsExhausted: true };
-
-    private void StopProbing()
-    {
-        _probeTimeout = null;
-        if (MayPing)
-            Connection.SetIdleLimit(PingAfter);
-        else
-            Connection.Probe.End();
-    }
-
-    private void GiveUp(string what, TimeSpan silence)
-    {
-        OnLost();
-        CloseWith(CloseCode.GoingAway, $"{what} for {silence.TotalSeconds:0} s");
-
-        // Do not wait for pending replies when the peer is dead.
-        if (!Connection.IsClosing)
-            CloseNow();
-    }
-
-    private void Leave(CloseRequest closeRequest)
-    {
-        IsClosedByShutdown |= EndReason is null && closeRequest.Code == CloseCode.GoingAway;
-        _closeRequest ??= closeRequest;
-        EndReason ??= closeRequest.Reason;
-        if (closeRequest.GracePeriod is { } limit)
-            LimitClose(limit);
-        CloseWhenIdle();
-    }
-
-    private void CloseNow()
-    {
-        OnClosing();
-        if (!IsOpen)
-            OnOpeningRefused(late: false, _closeRequest!.Reason);
-        else if (_peerCode is not { } code)
-            FrameWriter.WriteClose(Connection.Output, _closeRequest!.Code, _closeRequest.Reason);
-        else if (code == CloseCode.None)
-            FrameWriter.WriteClose(Connection.Output);
-        else
-            FrameWriter.WriteClose(Connection.Output, code);
-
-        // Release the buffers of any incomplete message.
-        _frames?.Dispose();
-        Connection.KeptInput = 0;
-        Connection.Close(_closeRequest?.Linger);
-        _stream?.End(EndReason!);
-    }
+        !Connection.IsClosing && !State.IsCloseRequested && _stream is not { IsFull: true } && Throttle is not { IsExhausted: true };
 
     private string Explain(in FrameEvent violation) => violation.CloseCode == CloseCode.TooBig && MaxMessageBytes < Settings.MaxMessageBytes
         ? $"a message is limited to {MaxMessageBytes} bytes until the sender authenticates with a secret"
@@ -502,14 +292,11 @@ internal abstract class FramedActor(Connection connection, GatewaySettings setti
                 FrameWriter.WritePong(Connection.Output, found.Payload);
                 break;
             case FrameEventKind.Close:
-                HasPeerLeft = found.CloseCode == CloseCode.GoingAway;
-                EndReason ??= found.Reason is { } reason ? Wording.Quote(reason, Wording.SentenceCharacters) : "closed by the peer";
-                _peerCode = found.CloseCode;
+                Apply(State.OnCloseFrame(found.CloseCode, found.Reason));
                 OnPeerClosed();
                 break;
             case FrameEventKind.Violation:
-                _closeRequest = new CloseRequest(found.CloseCode, Explain(found));
-                EndReason ??= _closeRequest.Reason;
+                Apply(State.OnOwnClose(found.CloseCode, Explain(found)));
                 break;
         }
     }

@@ -19,7 +19,6 @@ internal sealed class ExchangeLinkActor : DialedActor
     private readonly string _to;
     private readonly IActorRef _owner;
     private bool _isOpenForOwner;
-    private bool _hasPeerClosed;
     private bool _hasSentAddress;
     private int _pendingReplies;
 
@@ -37,7 +36,7 @@ internal sealed class ExchangeLinkActor : DialedActor
         Akka.Actor.Props.Create(() => new ExchangeLinkActor(connection, settings, dial, owner, dialer));
 
     // Shutdown waits for pending replies.
-    protected override bool IsBusy => _pendingReplies > 0 && !_hasPeerClosed;
+    protected override bool IsBusy => _pendingReplies > 0 && !State.HasPeerClosed;
 
     protected override bool ReadsWhileBusy => true;
 
@@ -85,8 +84,6 @@ internal sealed class ExchangeLinkActor : DialedActor
             HandleAnswer(number, message);
     }
 
-    protected override void OnPeerClosed() => _hasPeerClosed = true;
-
     protected override void OnMessage(object message)
     {
         switch (message)
@@ -125,7 +122,7 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     private void Ask(int action)
     {
-        if (Connection.IsClosing || _hasPeerClosed)
+        if (Connection.IsClosing || State.HasPeerClosed)
             return;
         _pendingReplies++;
         Connection.Output.WriteMessage(new FeatureRequest(action, []) { Seq = "0" });
@@ -133,7 +130,7 @@ internal sealed class ExchangeLinkActor : DialedActor
 
     private void Send(ExchangeLinkCommands.Send send)
     {
-        if (Connection.IsClosing || _hasPeerClosed)
+        if (Connection.IsClosing || State.HasPeerClosed)
         {
             Answer(send, FailureCode.Unreachable, "the link is being closed; it was not sent");
             return;

@@ -250,11 +250,8 @@ public sealed class Connection : IChannelHandler
     /// <inheritdoc/>
     void IChannelHandler.OnWritable(int sent) => _writer.OnWritable(sent);
 
-    /// <summary>
-    /// Called on the event loop when the peer closes its side or resets the connection, even while reading is paused.
-    /// Earlier input may still be unread. Only epoll reports this without a read.
-    /// </summary>
-    internal Action? OnPeerClosed { get; set; }
+    /// <summary>Decides what happens when the peer's side ends. Without it, a failed send ends the connection.</summary>
+    internal IPeerEndHandler? PeerEndHandler { get; set; }
 
     /// <summary>
     /// Whether the end of the peer's stream only pauses reading, because a reply is still due. The connection ends when reading is
@@ -262,13 +259,7 @@ public sealed class Connection : IChannelHandler
     /// </summary>
     internal bool DefersEnd { get; set; }
 
-    /// <summary>
-    /// Whether a send that finds the peer gone only drops the output. The connection then ends when its input has been read, or when the
-    /// actor closes it.
-    /// </summary>
-    internal bool OutlivesOutput { get; set; }
-
-    /// <summary>Whether output is dropped, because of <see cref="OutlivesOutput"/>. Thread-safe.</summary>
+    /// <summary>Whether output is dropped, because of <see cref="IPeerEndHandler.OutlivesOutput"/>. Thread-safe.</summary>
     internal bool DropsOutput => _dropsOutput;
 
     /// <summary>Whether all of the peer's input has been read.</summary>
@@ -431,14 +422,14 @@ public sealed class Connection : IChannelHandler
     internal bool SendFailed(SocketError error)
     {
         var isPeerGone = error is SocketError.ConnectionReset or SocketError.ConnectionAborted or SocketError.Shutdown && TlsOutcome?.Failure is null;
-        if (!OutlivesOutput || !isPeerGone || IsClosing || IsInputEnded)
+        if (PeerEndHandler is not { OutlivesOutput: true } handler || !isPeerGone || IsClosing || IsInputEnded)
         {
             Broken(error);
             return false;
         }
 
         _dropsOutput = true;
-        OnPeerClosed?.Invoke();
+        handler.OnPeerEnded();
         return true;
     }
 

@@ -56,7 +56,7 @@ internal sealed class ConnectionReader(Connection connection)
         _readable = true;
         _ending |= ending;
         if (ending)
-            connection.OnPeerClosed?.Invoke();
+            connection.PeerEndHandler?.OnPeerEnded();
         Read();
     }
 
@@ -268,7 +268,7 @@ internal sealed class ConnectionReader(Connection connection)
         if (connection.DefersEnd && !_discarding)
         {
             _paused = true;
-            connection.OnPeerClosed?.Invoke();
+            connection.PeerEndHandler?.OnPeerEnded();
             return;
         }
 

@@ -1,10 +1,10 @@
-using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
+using ClusterActors.Gateway.Ending;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
@@ -16,9 +16,9 @@ namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// The connection of a client on a worker's client port, raw or WebSocket (PROTOCOL.md sections 1, 2 and 7). It admits the
-/// client, passes its messages to a <see cref="ClientDispatcher"/>, and decides when to read and when to close.
+/// client, passes its messages to a <see cref="ClientDispatcher"/>, and decides when to read. <see cref="EndState"/> decides how it ends.
 /// </summary>
-internal sealed class ClientActor : AcceptedActor
+internal sealed class ClientActor : AcceptedActor, IPeerEndHandler
 {
     /// <summary>Worker threads are being removed: their clients move to other threads.</summary>
     internal sealed record ThreadsWithdrawn : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -26,17 +26,10 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>The other workers know that the client's user is connected here.</summary>
     private sealed record Reachable : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
-    /// <summary>How long a close waits for a running call before the connection ends and the call is cancelled.</summary>
-    private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(2);
-
     private readonly ClientContext _context;
     private readonly ClientHandle _handle;
     private readonly ClientDispatcher _dispatcher;
-    private bool _wasOpen;
     private bool _isDispatching;
-    private bool _isLost;
-    private bool _isSocketGone;
-    private bool _hasGracePerCall;
     private ConnectionEnd? _ended;
     private bool _isCshBBrain;
     private bool _isWebSocket;
@@ -64,7 +57,9 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override bool ReadsWhileBusy => !Connection.IsPaused;
 
-    protected override bool WantsInput => _isDispatching && _dispatcher.WantsInput && !IsCloseRequested && !(_handle.HasDiverted && _handle.HasBacklog);
+    protected override bool WantsInput => _isDispatching && _dispatcher.WantsInput && !State.IsCloseRequested && !(_handle.HasDiverted && _handle.HasBacklog);
+
+    protected override EndFacts Facts => new(_dispatcher.CanCancel, _dispatcher.IsBusy, Connection.DropsOutput, Connection.IsInputEnded);
 
     // CshBBrain clients fail on a ping (PROTOCOL.md section 5).
     protected override bool ProbesIdle => !_isCshBBrain;
@@ -84,8 +79,15 @@ internal sealed class ClientActor : AcceptedActor
     /// <summary>Whether output is waiting for the client to read.</summary>
     internal bool IsStuck => Connection.IsStuck;
 
-    /// <summary>Whether the client has gone, and its unread input may still end with a close frame.</summary>
-    private bool SeeksCloseFrame => _isSocketGone && !IsCloseRequested;
+    bool IPeerEndHandler.OutlivesOutput => State.OutlivesOutput;
+
+    void IPeerEndHandler.OnPeerEnded()
+    {
+        // A raw client may close its side after a request and wait for the reply. A WebSocket that does so without a close frame is gone.
+        // If calls cannot be cancelled, only a failed send ends them.
+        if (_dispatcher.CanCancel ? _isWebSocket || Connection.IsBroken : Connection.DropsOutput)
+            Apply(State.OnSocketGone(Facts));
+    }
 
     /// <summary>The client as operators see it.</summary>
     internal ClientView Describe() => new(
@@ -118,14 +120,8 @@ internal sealed class ClientActor : AcceptedActor
         CloseWhenIdle();
     }
 
-    /// <summary>Gives the next call its own grace period when the client has sent several messages before its close frame.</summary>
-    internal void OnCallCompleted()
-    {
-        if (HasPeerClosed && OwnCode is null)
-            ExtendClose(CloseGrace);
-        else if (SeeksCloseFrame && _hasGracePerCall)
-            Connection.SetDeadline(CloseGrace);
-    }
+    /// <inheritdoc cref="EndState.OnCallCompleted"/>
+    internal void OnCallCompleted() => Apply(State.OnCallCompleted());
 
     /// <summary>Logs an exception of the handler and closes the connection with code 1011.</summary>
     internal void Fail(Exception failure)
@@ -151,20 +147,14 @@ internal sealed class ClientActor : AcceptedActor
         _memberships?.RemoveAll();
         _handle.Gone();
         _end?.Cancel();
-        if (_wasOpen)
+        if (IsOpen)
             CountEnd();
         if (_isDispatching)
-            _dispatcher.Disconnect(wasExpelled: OwnCode is not null || _ended is ConnectionEnd.SlowConsumer or ConnectionEnd.Evicted);
+            _dispatcher.Disconnect(wasExpelled: State.Request is not null || _ended is ConnectionEnd.SlowConsumer or ConnectionEnd.Evicted);
         base.PostStop();
     }
 
     protected override void OnRefused(ClientCount why) => _handle.LaneClients.Counters.Add(why);
-
-    protected override void OnLost()
-    {
-        _isLost = true;
-        base.OnLost();
-    }
 
     protected override void Admit(Peer peer, ReadOnlySpan<byte> opening)
     {
@@ -210,7 +200,6 @@ internal sealed class ClientActor : AcceptedActor
 
     protected override void OnOpened()
     {
-        _wasOpen = true;
         _handle.LaneClients.Counters.Add(ClientCount.Accepted);
         if (_handle.IsMovable)
             _handle.LaneClients.Counters.Add(ClientCount.MovableOpened);
@@ -224,8 +213,7 @@ internal sealed class ClientActor : AcceptedActor
         }
 
         // A client may close its socket right after its close frame. A failed reply must not cost it its other messages.
-        Connection.OutlivesOutput = true;
-        Connection.OnPeerClosed = CancelWhenGone;
+        Connection.PeerEndHandler = this;
 
         // Only the gatekeeper names a user, and reading is still paused when it has decided.
         if (_context.AddToUserGroup?.Invoke(_handle) is { IsCompleted: false } announced)
@@ -249,16 +237,7 @@ internal sealed class ClientActor : AcceptedActor
         UpdateReading();
     }
 
-    protected override void OnCloseDelayed()
-    {
-        Connection.PauseReading();
-        Connection.OutlivesOutput = HasPeerClosed;
-        _dispatcher.BeginClose();
-
-        // Shutdown and a closing port bring their own limits. A client that closes by itself waits for a blocking handler.
-        if (OwnCode is { } code ? code != CloseCode.GoingAway : _dispatcher.CanCancel)
-            LimitClose(CloseGrace);
-    }
+    protected override void OnCloseDelayed() => Apply(State.OnCloseDelayed(Facts));
 
     protected override void OnClosing()
     {
@@ -266,16 +245,23 @@ internal sealed class ClientActor : AcceptedActor
         _handle.Gone();
     }
 
-    protected override void OnDeadline()
+    protected override void Perform(EndEffect effect)
     {
-        if (!SeeksCloseFrame)
-            base.OnDeadline();
-        else if (!_hasGracePerCall)
-            LookForCloseFrame();
-        else if (_dispatcher.CanCancel && _dispatcher.IsBusy)
-            CancelCalls();
-        else
-            Connection.SetDeadline(CloseGrace);
+        switch (effect)
+        {
+            case EndEffect.ReportEachCall:
+                _dispatcher.BeginClose();
+                break;
+            case EndEffect.CancelCalls:
+                _handle.Cancel();
+                break;
+            case EndEffect.LogBacklogCut:
+                LogBacklogCut();
+                break;
+            default:
+                base.Perform(effect);
+                break;
+        }
     }
 
     protected override void OnSilent()
@@ -359,7 +345,7 @@ internal sealed class ClientActor : AcceptedActor
         (_handle.Admission, _handle.State) = (admission, admission.State);
         if (stay is { } time)
         {
-            var goodbye = new CloseRequest(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", CloseGrace);
+            var goodbye = new CloseRequest(CloseCode.PolicyViolation, "Credentials expired. Reconnect with a new token.", EndState.Grace);
             _end = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, goodbye, Self);
         }
 
@@ -398,66 +384,6 @@ internal sealed class ClientActor : AcceptedActor
             Connection.PauseReading();
     }
 
-    // A raw client may close its side after a request and wait for the reply. A WebSocket that does so without a close frame is gone.
-    private void CancelWhenGone()
-    {
-        // If calls cannot be cancelled, only a failed send ends them.
-        var isGone = _dispatcher.CanCancel ? _isWebSocket || Connection.IsBroken : Connection.DropsOutput;
-        if (HasPeerClosed || !isGone)
-            return;
-        if (Connection.IsInputEnded || IsCloseRequested)
-        {
-            if (_dispatcher.IsBusy)
-                _handle.Cancel();
-        }
-        else if (!_isSocketGone)
-        {
-            // The calls share this deadline, because a late OnDisconnected could overwrite what the user's next connection has saved.
-            _isSocketGone = true;
-            Connection.SetDeadline(CloseGrace);
-        }
-    }
-
-    private void LookForCloseFrame()
-    {
-        switch (HasUnreadCloseFrame())
-        {
-            case null:
-                Connection.SetDeadline(TimeSpan.Zero);
-                break;
-            case true:
-                BeginGracePerCall();
-                break;
-            case false:
-                if (!Connection.IsInputEnded)
-                    LogBacklogCut();
-                Connection.OutlivesOutput = false;
-
-                // A rate limit can hold all messages back. Their calls start later, and still need a deadline.
-                if (Connection.DropsOutput || _dispatcher.IsBusy)
-                    CancelCalls();
-                else
-                    BeginGracePerCall();
-                break;
-        }
-    }
-
-    // Each call gets the time that it would get after a close frame has been read.
-    private void BeginGracePerCall()
-    {
-        _hasGracePerCall = true;
-        _dispatcher.BeginClose();
-        Connection.SetDeadline(CloseGrace);
-    }
-
-    private void CancelCalls()
-    {
-        if (Connection.DropsOutput)
-            Connection.Broken(SocketError.ConnectionReset);
-        else
-            _handle.Cancel();
-    }
-
     private void WriteHeartbeat() => Heartbeat.Write(
         Connection.Output, _isWebSocket ? Opcode.Text : Opcode.Ping, _context.ReturnTime);
 
@@ -475,7 +401,7 @@ internal sealed class ClientActor : AcceptedActor
 
     private void CountEnd()
     {
-        _handle.LaneClients.Counters.Add(ClientCloseReasons.CountOf(_ended, OwnCode, HasPeerClosed, _isLost));
+        _handle.LaneClients.Counters.Add(ClientCloseReasons.CountOf(_ended, State.Request?.Code, State.HasPeerClosed, State.Liveness == Liveness.Lost));
         if (_handle.IsMovable)
             _handle.LaneClients.Counters.Add(ClientCount.MovableClosed);
         if (_context.Metrics.ConnectionDuration.Enabled)
