@@ -9,7 +9,7 @@ build_baseline_handlers() {
   cat >"$work/handlers/Handlers.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
   <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
-  <ItemGroup><Reference Include="$(dirname "${earlier[-1]}")/ClusterActors.Actors.dll" Private="false" /></ItemGroup>
+  <ItemGroup><Reference Include="$(dirname "${earlier[-1]}")/ClusterActors.*.dll" Private="false" /></ItemGroup>
 </Project>
 PROJECT
   dotnet build -c Release -v quiet -nologo -o "$work/handlers/out" "$work/handlers" >&2
