@@ -60,13 +60,16 @@ public class DutyProjectSpecs
     public void The_internals_that_released_hub_packages_use_still_exist_and_are_visible_to_them()
     {
         Assert.Empty(ReleasedInternals.UsedByPackages.Except(Assemblies.Product.SelectMany(ReleasedInternals.NamesIn)));
-        Assert.All(ReleasedInternals.UsedByPackages.Select(line => line.Split(' ')[0]).Distinct(), project => Assert.Contains(
+
+        // Only room stores use the transport.
+        Assert.All(ReleasedInternals.UsedByPackages.Select(line => line.Split(' ')[0]).Except(["ClusterActors.Transport"]), project => Assert.Contains(
             Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), grant => grant.AssemblyName == "ClusterActors.SignalR"));
     }
 
     [Theory]
     [InlineData("ClusterActors.Core")]
     [InlineData("ClusterActors.Rooms")]
+    [InlineData("ClusterActors.Transport")]
     public void The_internals_that_released_room_stores_use_are_visible_to_them(string project) => Assert.Contains(
         Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>(), grant => grant.AssemblyName == "ClusterActors.Rooms.PostgreSql");
 
