@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
 namespace ClusterActors.Benchmarks.Rooms;
 
@@ -32,8 +33,13 @@ internal sealed class Servers(string? postgres = null, string? baseline = null) 
     /// <summary>Starts a worker. The first <paramref name="voters"/> are managers too, and the first of them is normally elected.</summary>
     public Process Worker(int index, int voters, int idleSeconds = 3600)
     {
+        // A deployed fleet has a secret, and only then do its calls use connections of their own.
+        var secret = Path.Combine(_folder, "fleet.secret");
+        if (!File.Exists(secret))
+            File.WriteAllText(secret, RandomNumberGenerator.GetHexString(64));
         string[] settings =
         [
+            $"security:secretFile={secret}",
             $"node=n{index}", "port=[0]", "akkaPort=0", $"dataDirectory={_folder}", $"clustersPort={_ports[index]}", $"clustersRole={(index < voters ? 3 : 1)}",
             $"clustersServer=[{string.Join(',', _ports.Take(voters).Select(port => $"\"127.0.0.1:{port}\""))}]",
         ];

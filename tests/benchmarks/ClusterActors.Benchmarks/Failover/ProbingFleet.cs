@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using System.Threading.Channels;
+using ClusterActors.Benchmarks.Fleets;
 using ClusterActors.Client;
 using ClusterActors.TestSupport;
 using static System.FormattableString;
@@ -27,6 +28,8 @@ internal sealed class ProbingFleet(FailoverOptions options, string application =
     /// <summary>What the instances have logged, with the <see cref="Stopwatch"/> timestamp of its arrival.</summary>
     public ConcurrentQueue<(long At, string Line)> Log { get; } = new();
 
+    private FleetSecret Secret => field ??= new(_directory);
+
     public static string NameOf(int index) => Invariant($"n{index}");
 
     /// <summary>Starts the instances, and returns the index of the leader. It is also the oldest member, which coordinates the rooms.</summary>
@@ -45,7 +48,7 @@ internal sealed class ProbingFleet(FailoverOptions options, string application =
     /// <summary>Returns the leader's view of the data, once there is a leader.</summary>
     public async Task<Protocol.Inventory.DataView> DataAsync()
     {
-        await using var client = new ManagerClient([.. _ports.Select(port => new ServerAddress("127.0.0.1", port))]);
+        await using var client = new ManagerClient([.. _ports.Select(port => new ServerAddress("127.0.0.1", port))], Secret.ClientSettings);
         for (var started = Stopwatch.StartNew(); ; await Task.Delay(100))
         {
             try
@@ -89,6 +92,7 @@ internal sealed class ProbingFleet(FailoverOptions options, string application =
         string[] settings =
         [
             $"node={NameOf(index)}", "host=127.0.0.1", "akkaPort=0", Invariant($"clustersPort={_ports[index]}"), Invariant($"authority:lease={options.Lease}s"),
+            Secret.Setting,
             .. options.PostgreSql is null
                 ? new[] { $"dataDirectory={_directory}/{NameOf(index)}", $"clustersServer={string.Join(',', _ports.Select(port => $"127.0.0.1:{port}"))}" }
                 : [$"postgreSql:schema={_schema}"],

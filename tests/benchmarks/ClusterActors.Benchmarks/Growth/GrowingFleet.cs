@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ClusterActors.Benchmarks.Fleets;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.TestSupport;
@@ -54,6 +55,8 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
     public IEnumerable<NodeProcess> Processes => Running.Select(node => node.Process!).Distinct();
 
     private IEnumerable<GrowthNode> Running => _nodes.Where(node => node.Process is not null);
+
+    private FleetSecret Secret => field ??= new(_directory.FullName);
 
     public void Log(string line)
     {
@@ -118,7 +121,7 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
     public async Task<DataView> DataAsync()
     {
         ServerAddress[] managers = [.. _nodes.Take(Founders).Intersect(Running).Select(node => new ServerAddress("127.0.0.1", node.ClusterPort))];
-        await using var client = new ManagerClient(managers, new ClientSettings { AuthorityWait = TimeSpan.Zero });
+        await using var client = new ManagerClient(managers, Secret.ClientSettings with { AuthorityWait = TimeSpan.Zero });
         for (var waited = Stopwatch.StartNew(); ; await Task.Delay(100))
         {
             try
@@ -154,7 +157,7 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
     {
         Log($"Starting {node.Name}");
         var isFounder = _nodes.IndexOf(node) < Founders;
-        List<string> settings = [$"node={node.Name}", "host=127.0.0.1", $"clustersPort={node.ClusterPort}", $"akkaPort={node.AkkaPort}"];
+        List<string> settings = [$"node={node.Name}", "host=127.0.0.1", $"clustersPort={node.ClusterPort}", $"akkaPort={node.AkkaPort}", Secret.Setting];
         if (database is null)
         {
             var voters = string.Join(',', _nodes.Take(Founders).Select(voter => $"127.0.0.1:{voter.ClusterPort}"));
