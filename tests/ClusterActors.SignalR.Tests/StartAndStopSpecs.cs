@@ -5,6 +5,7 @@ using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.DataProtection;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Caching.Distributed;
@@ -148,14 +149,16 @@ public sealed class StartAndStopSpecs : IDisposable
         }
     }
 
-    [Fact]
-    public async Task A_logger_can_read_the_options_of_the_host()
+    [Theory]
+    [InlineData(typeof(IOptions<HostOptions>))]
+    [InlineData(typeof(IEnumerable<IStartupFilter>))]
+    public async Task A_logger_can_read_the_options_and_the_startup_filters_of_the_host(Type service)
     {
         var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}");
         builder.Services.AddSignalR().AddClusterActors();
         builder.Services.AddSingleton<ILoggerProvider>(services =>
         {
-            _ = services.GetRequiredService<IOptions<HostOptions>>().Value;
+            _ = (services.GetRequiredService(service) as IOptions<HostOptions>)?.Value;
             return new CallbackLog(_ => { });
         });
 

@@ -13,10 +13,11 @@ using Microsoft.Extensions.Options;
 namespace ClusterActors.SignalR.Kestrel;
 
 /// <summary>Finds the application's hubs when its pipeline is built, and fails its start if they could not work.</summary>
-internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog, HubShutdown shutdown)
+internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs, HubMap ownTransport, ServiceCatalog catalog)
     : IStartupFilter, IHostedLifecycleService
 {
     private WorkerLifetime? _lifetime;
+    private HubShutdown? _shutdown;
 
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
@@ -28,7 +29,10 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
     {
         CheckBackplane();
         CheckHandler();
+
+        // These need a logger, and a logger may resolve the startup filters.
         _lifetime = services.GetRequiredService<WorkerLifetime>();
+        _shutdown = services.GetRequiredService<HubShutdown>();
         return Task.CompletedTask;
     }
 
@@ -46,7 +50,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
 
     public Task StopAsync(CancellationToken cancellationToken)
     {
-        shutdown.OnServerStopping();
+        _shutdown?.OnServerStopping();
         return Task.CompletedTask;
     }
 
