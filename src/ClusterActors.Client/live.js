@@ -365,6 +365,7 @@ globalThis.ClusterActors = (() => {
           this.#delay(this.#failures++ < 3 ? 0 : delayAfter(0));
         } else if (this.#mayAwaitAdmission && isForbidden(condition.error)) {
           this.#mayAwaitAdmission = false;
+          if (this.condition === live) this.#setCondition(reconnecting());
           this.#delay(admissionDelay);
         } else {
           this.#setCondition(condition);

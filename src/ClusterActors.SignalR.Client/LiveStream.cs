@@ -130,6 +130,8 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
             else if (_mayAwaitAdmission && IsForbidden(failure))
             {
                 _mayAwaitAdmission = false;
+                if (_status.State == LiveState.Live)
+                    SetStatus(LiveStatus.Opening);
                 await Task.Delay(AdmissionDelay, stop).ConfigureAwait(false);
             }
             else if (failure is not null)

@@ -285,6 +285,23 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_refused_follower_is_not_live_while_it_waits_for_its_second_attempt()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        var reading = connection.FollowAsync<int>("Read", [], Options).FirstAsync(_limit.Token).AsTask();
+        var stream = await AcceptAsync();
+        await connection.WatchStatusAsync().FirstAsync(status => status.State == LiveState.Live, _limit.Token);
+        var change = connection.WatchStatusAsync().FirstAsync(status => status.State != LiveState.Live, _limit.Token).AsTask();
+
+        stream.Items.Complete(new HubException("You are not allowed to read this room. (forbidden)"));
+
+        Assert.Equal(new LiveStatus(LiveState.Reconnecting, null), await change);
+        (await AcceptAsync()).Send(new FollowedEntry<int>(1, 1));
+        await reading;
+    }
+
+    [Fact]
     public async Task The_status_follows_a_refused_stream_an_expired_login_and_a_final_close()
     {
         await using var connection = CreateConnection();

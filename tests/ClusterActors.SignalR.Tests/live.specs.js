@@ -311,7 +311,7 @@ test("A user who is admitted just after the stream has opened sees no refusal", 
   stream.end(forbidden);
   (await server.accept()).send({ number: 1, value: "a" });
   await until(() => values.length > 0);
-  assert.deepEqual([errors, statuses.filter(status => status.startsWith("refused"))], [[], []]);
+  assert.deepEqual([errors, statuses.slice(statuses.indexOf("live"))], [[], ["live", "reconnecting", "live"]]);
 });
 
 test("A second refusal is reported, and so is the first after an item", async context => {
