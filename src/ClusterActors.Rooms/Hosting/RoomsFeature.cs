@@ -198,6 +198,15 @@ internal sealed class RoomsFeature : INodeFeature
                     "Not all rooms have moved within {Seconds:0.#} s (half of fleetStore.handOverTimeout). The rest move together, so their calls wait longer",
                     limit.TotalSeconds);
             }
+
+            var sent = rooms.SendBacklogAsync();
+            await runtime.Clock.WaitAsync(sent, limit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!sent.IsCompleted)
+            {
+                node.System.Log.Warning(
+                    "Not all replies of rooms have been sent within {Seconds:0.#} s (half of fleetStore.handOverTimeout). Their calls may fail or run again",
+                    limit.TotalSeconds);
+            }
         });
         return rooms;
     }

@@ -50,6 +50,7 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     private ReplyRoute _route = new();
     private IBulkConnection? _connection;
     private long _openedAt;
+    private long _backlogEnd;
     private bool _hasLostItems;
 
     /// <summary>Its link actor: a path until it has sent a batch through Akka.Remote, and then the reference, which is cheaper.</summary>
@@ -76,12 +77,17 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     /// <summary>Why the last of them has failed.</summary>
     public string Problem { get; private set; } = "";
 
+    /// <summary>Whether an item from before <see cref="MarkBacklog"/> is still waiting.</summary>
+    public bool HasMarkedBacklog => _queue?.HasAnyOfFirst(_backlogEnd) == true;
+
     private bool IsNew => connections!.Clock.Since(_openedAt) < RedialPause;
 
     private bool HasRoom => connections is null || _connection is { HasRoom: true };
 
     /// <inheritdoc cref="LinkQueue.Holds"/>
     public bool Holds(RoomCallId call) => _queue?.Holds(call) == true;
+
+    public void MarkBacklog() => _backlogEnd = _queue?.Added ?? 0;
 
     /// <summary>Adds an item to the batch or to the queue. Call <see cref="Flush"/> afterwards.</summary>
     public void Add(in LinkOutbox.Item item)

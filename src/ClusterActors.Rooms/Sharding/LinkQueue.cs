@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Sharding;
 /// </remarks>
 internal sealed class LinkQueue(RoomClock clock, long maxBytes)
 {
-    private readonly record struct Entry(LinkOutbox.Item Item, long Since);
+    private readonly record struct Entry(LinkOutbox.Item Item, long Since, long Number);
 
     /// <summary>More than a link of 100 Mbit/s carries within the default timeout of a call.</summary>
     public const long DefaultMaxBytes = 512 << 20;
@@ -37,6 +37,13 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
 
     public bool IsEmpty => _bulky.Count == 0 && _others.Count == 0;
 
+    /// <summary>How many items have been added so far.</summary>
+    public long Added { get; private set; }
+
+    /// <summary>Returns whether any of the first <paramref name="count"/> items that were added is still waiting.</summary>
+    public bool HasAnyOfFirst(long count) =>
+        (_bulky.TryPeek(out var bulky) && bulky.Number < count) || (_others.TryPeek(out var other) && other.Number < count);
+
     /// <summary>Returns whether a request or a large reply of a call is waiting here. Polls do not count, because their rooms must see each attempt.</summary>
     public bool Holds(RoomCallId call) => _calls.Contains(call);
 
@@ -47,7 +54,7 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
         if (_bytes + Math.Max(item.JsonBytes, SmallBytes) > maxBytes)
             return false;
         _bytes += Math.Max(item.JsonBytes, SmallBytes);
-        (IsBulky(item) ? _bulky : _others).Enqueue(new Entry(item, clock.Uptime));
+        (IsBulky(item) ? _bulky : _others).Enqueue(new Entry(item, clock.Uptime, Added++));
         List(item, isQueued: true);
         return true;
     }

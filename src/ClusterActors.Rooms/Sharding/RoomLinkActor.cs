@@ -36,6 +36,9 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>The region is about to hand off its shards. It can stop only when no request waits in it.</summary>
     public sealed record Leaving : INoSerializationVerificationNeeded;
 
+    /// <summary>Completes <paramref name="Sent"/> when the items that are waiting now have left, except those for unreachable workers.</summary>
+    public sealed record AwaitBacklog(TaskCompletionSource Sent) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
 
@@ -63,6 +66,7 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly LinkConnections? _connections;
     private readonly UnplacedRequests? _unplaced;
     private IActorRef? _region;
+    private TaskCompletionSource? _backlogSent;
     private bool _hasOwnConnections;
     private bool _isLeaving;
 
@@ -107,6 +111,7 @@ internal sealed class RoomLinkActor : UntypedActor
     protected override void PostStop()
     {
         _outbox.Dispose();
+        _backlogSent?.TrySetResult();
         foreach (var peer in _peers.Values)
             peer.Close();
         Context.System.EventStream.Unsubscribe(Self);
@@ -167,9 +172,19 @@ internal sealed class RoomLinkActor : UntypedActor
                 for (var shard = 0; shard < RoomShards.Count; shard++)
                     Release(shard, RoomReply.Of(default(RoomCallId), RoomStatus.Retry, "this worker is leaving"), null);
                 break;
+            case AwaitBacklog backlog:
+                MarkBacklog();
+                _backlogSent = backlog.Sent;
+                break;
             default:
                 Unhandled(message);
                 break;
+        }
+
+        if (_backlogSent is not null && !_peers.Values.Any(peer => peer is { IsReachable: true, HasMarkedBacklog: true }))
+        {
+            _backlogSent.TrySetResult();
+            _backlogSent = null;
         }
     }
 
@@ -240,17 +255,31 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         try
         {
-            for (var count = _outbox.Count; count > 0 && _outbox.TryTake(out var item); count--)
-            {
-                if (item.Request is { } request)
-                    Route(request);
-                else
-                    Return(item.Path!, item.Reply!);
-            }
+            TakeItems();
         }
         finally
         {
             _outbox.EndFlush(SendBatches());
+        }
+    }
+
+    // The outbox may be holding the last replies for a beat.
+    private void MarkBacklog()
+    {
+        TakeItems();
+        SendBatches();
+        foreach (var peer in _peers.Values)
+            peer.MarkBacklog();
+    }
+
+    private void TakeItems()
+    {
+        for (var count = _outbox.Count; count > 0 && _outbox.TryTake(out var item); count--)
+        {
+            if (item.Request is { } request)
+                Route(request);
+            else
+                Return(item.Path!, item.Reply!);
         }
     }
 

@@ -28,7 +28,7 @@ namespace ClusterActors.Rooms.Sharding;
 internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
 {
     private sealed record Running(
-        LinkOutbox Link, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
+        LinkOutbox Link, IActorRef LinkActor, MemberLease Lease, IActorRef Region, IActorRef Departure, Func<RoomHosts> Hosts, Akka.Cluster.Cluster Cluster);
 
     private sealed class Parent(MemberLease lease, RoomHosting hosting) : IRoomParent
     {
@@ -140,6 +140,16 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
         return done.Task;
     }
 
+    /// <summary>Completes when the calls and replies that wait for the network have left. The leave would overtake them, and they would be lost.</summary>
+    public Task SendBacklogAsync()
+    {
+        if (Volatile.Read(ref _running) is not { Cluster.IsTerminated: false } running)
+            return Task.CompletedTask;
+        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        running.LinkActor.Tell(new RoomLinkActor.AwaitBacklog(sent), ActorRefs.NoSender);
+        return sent.Task;
+    }
+
     /// <summary>The settings that register <see cref="RoomSerializer"/> and <see cref="OrderedShardingSerializer"/>.</summary>
     public static Config Serializers() => ConfigurationFactory.ParseString($$"""
         akka.actor {
@@ -214,6 +224,6 @@ internal sealed class ShardedRooms(RoomFeatures features) : IRoomRouter
             await stopped.Task.ConfigureAwait(false);
             return Done.Instance;
         });
-        Volatile.Write(ref _running, new Running(outbox, lease, region, departure, hosts, cluster));
+        Volatile.Write(ref _running, new Running(outbox, link, lease, region, departure, hosts, cluster));
     }
 }

@@ -71,6 +71,14 @@ internal sealed class LifeVisitors(LifeFleet fleet, IsolatedNetwork network, Lif
         return level;
     }
 
+    /// <summary>Has one worker read each document several times at once. Returns how many reads ran after their room had moved.</summary>
+    public async Task<int> ReadAllAtOnceAsync(LifeRun node, int times)
+    {
+        var reply = await RunAsync(node, $"read {times} {string.Join(' ', Enumerable.Range(0, DocumentCount).Select(number => $"d{number}"))}");
+        Assert.True(reply[0] == "ok", string.Join(' ', reply));
+        return int.Parse(reply[1], null);
+    }
+
     /// <summary>Returns the version of each document in the embedded store.</summary>
     public async Task<List<string>> ReadVersionsAsync()
     {

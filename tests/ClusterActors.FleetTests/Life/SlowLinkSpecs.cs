@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace ClusterActors.FleetTests.Life;
 
-/// <summary>Three instances on the embedded store, whose links are so slow that needless writes would keep them full.</summary>
+/// <summary>Three instances, whose links are so slow that needless writes would keep them full.</summary>
 public sealed class SlowLinkSpecs(ITestOutputHelper output)
 {
     private const int ReadsPerSecond = 20;
@@ -64,11 +64,27 @@ public sealed class SlowLinkSpecs(ITestOutputHelper output)
         Assert.InRange(bytesPerRead, 0, MaxBytesPerReadInStall);
     });
 
-    private async Task LiveAsync(Func<LifeFleet, LifeNetwork, LifeVisitors, LifeRun, Task> live)
+    // On the embedded store, the move of the partitions would delay the stop anyway.
+    [SkippableFact]
+    public Task A_worker_that_stops_sends_its_waiting_replies_first() => LiveAsync(isOnPostgreSql: true, live: async (fleet, network, visitors, follower) =>
     {
-        var plan = new LifePlan(Seed: 0, IsOnPostgreSql: false, HasHubs: true, [NodeRole.Both, NodeRole.Both, NodeRole.Both], []);
+        await visitors.MeasureBurstAsync(follower, BurstReads);
+        var bytes = await network.Servers.CountBytesAsync();
+
+        // The replies need about eight seconds. All calls have run long before the first twenty have arrived.
+        var reads = visitors.ReadAllAtOnceAsync(follower, times: 12);
+        await Eventually.HoldsAsync(async () => await network.Servers.CountBytesAsync() - bytes > 20 * MaxBytesPerRead, () => "replies arrive");
+        fleet.Nodes.First(node => node != follower).Process.SendIfRunning(Signal.Terminate);
+
+        // The few replies that are already on their way are not announced, so the move resends their calls.
+        Assert.InRange(await reads, 0, 10);
+    });
+
+    private async Task LiveAsync(Func<LifeFleet, LifeNetwork, LifeVisitors, LifeRun, Task> live, bool isOnPostgreSql = false)
+    {
+        var plan = new LifePlan(Seed: 0, isOnPostgreSql, HasHubs: true, [NodeRole.Both, NodeRole.Both, NodeRole.Both], []);
         await using var network = await LifeNetwork.CreateAsync(plan);
-        await using var fleet = new LifeFleet(plan, database: null, _journal, network.Servers);
+        await using var fleet = new LifeFleet(plan, isOnPostgreSql ? await network.StartDatabaseAsync() : null, _journal, network.Servers);
         await using var visitors = new LifeVisitors(fleet, network.Servers, _journal);
         using var checks = new LifeChecks(fleet, _journal);
         try

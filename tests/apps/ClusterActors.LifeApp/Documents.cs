@@ -8,6 +8,11 @@ public sealed record Document(string Text = "");
 /// <summary>Returns the text, and creates it first if there is none.</summary>
 public sealed record OpenDocument : IRoomCall<string>;
 
+/// <summary>Returns the text, and the id of the process that has read it.</summary>
+public sealed record CopyDocument : IRoomCall<DocumentCopy>;
+
+public sealed record DocumentCopy(string Text, int Process);
+
 [Room("document")]
 public sealed class DocumentRoom : Room<Document>
 {
@@ -20,6 +25,8 @@ public sealed class DocumentRoom : Room<Document>
         return State.Text;
     }
 
+    public DocumentCopy Handle(CopyDocument call) => new(State.Text, Environment.ProcessId);
+
     protected override Document Initial() => new();
 }
 
@@ -27,11 +34,14 @@ public sealed class DocumentRoom : Room<Document>
 public sealed class Documents(IFleetStore store, IRooms rooms)
 {
     /// <summary>Runs <c>read NAME</c>, which returns <c>ok LENGTH</c>, or <c>version NAME</c>, which returns <c>ok VERSION</c>.</summary>
-    /// <remarks>The version is that of the room's record in the embedded store. Any write changes it.</remarks>
+    /// <remarks>The version is that of the room's record in the embedded store. Any write changes it. <c>read COUNT NAME...</c> reads each
+    /// document that often at once, and returns <c>ok</c> with the number of reads that ran in another process than the first.</remarks>
     public async Task<string> RunAsync(string[] words)
     {
         try
         {
+            if (words is ["read", var count, _, ..])
+                return $"ok {await CountMovedReadsAsync(words[2..], int.Parse(count, null))}";
             if (words[0] == "read")
                 return $"ok {(await rooms.Get<DocumentRoom>(words[1]).CallAsync(new OpenDocument())).Length}";
             return await store.GetAsync($"$rooms/state/document/{words[1]}") is { } entry ? $"ok {entry.Version}" : "failed There is no record.";
@@ -40,5 +50,13 @@ public sealed class Documents(IFleetStore store, IRooms rooms)
         {
             return $"failed {failure.Message}";
         }
+    }
+
+    // The documents take turns, so that the first read of each is early.
+    private async Task<int> CountMovedReadsAsync(string[] names, int times)
+    {
+        var copies = await Task.WhenAll(
+            Enumerable.Range(0, times).SelectMany(_ => names).Select(name => rooms.Get<DocumentRoom>(name).CallAsync(new CopyDocument())));
+        return copies.Where((copy, index) => copy.Process != copies[index % names.Length].Process).Count();
     }
 }

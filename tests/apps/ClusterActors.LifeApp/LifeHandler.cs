@@ -54,7 +54,7 @@ public class LifeHandler(IBusinessHost host, Counters counters, Documents docume
                 return "ok";
             case ["local", var name, var amount]:
                 return await AddLocallyAsync(name, int.Parse(amount, null));
-            case ["read" or "version", _]:
+            case ["read" or "version", _, ..]:
                 return await documents.RunAsync(words);
             default:
                 return await counters.RunAsync(words);

@@ -25,7 +25,7 @@ public sealed class LifeHub(Counters counters, Documents documents, IHubPresence
             case ["play", _, _]:
                 Context.Items["play"] = words;
                 return "ok";
-            case ["read" or "version", _]:
+            case ["read" or "version", _, ..]:
                 return await documents.RunAsync(words);
             default:
                 return await counters.RunAsync(words);

@@ -305,6 +305,41 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         Assert.True(_connection.IsClosed);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_stop_waits_for_the_backlog_until_it_is_sent_or_its_worker_is_unreachable(bool isSent)
+    {
+        _connection.HasRoom = false;
+        await QueueReplyAsync(RequestOf(1));
+        var sent = new TaskCompletionSource();
+        _link.Tell(new RoomLinkActor.AwaitBacklog(sent));
+        await FlushedAsync();
+        Assert.False(sent.Task.IsCompleted);
+
+        if (isSent)
+            Drain();
+        else
+            _link.Tell(new ClusterEvent.UnreachableMember(_otherMember));
+
+        await sent.Task.WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task A_stop_does_not_wait_for_items_that_come_after_it()
+    {
+        _connection.HasRoom = false;
+        await QueueReplyAsync(RequestOf(1) with { Deadline = _clock.Now + 1000 });
+        var sent = new TaskCompletionSource();
+        _link.Tell(new RoomLinkActor.AwaitBacklog(sent));
+        await FlushedAsync();
+
+        _time.Advance(TimeSpan.FromSeconds(4));
+        await QueueReplyAsync(RequestOf(2));
+
+        await sent.Task.WaitAsync(Eventually.Limit);
+    }
+
     private async Task OpenAsync()
     {
         await _dials.ExpectMsgAsync(Peer, Eventually.Limit);
