@@ -23,6 +23,7 @@ namespace ClusterActors.Gateway.Ending;
 /// Only a worker's clients reach Gone. Closing is a stage of the transport, which has its own deadline. It also follows a refused handshake,
 /// a missed ping and the end of the input. Until then a connection has at most one deadline, and <see cref="Deadline"/> names its reason.
 /// A connection that is not open has no deadline only in Draining, or while it waits for a call that it has cancelled.
+/// A link also sets deadlines for its own requests, which this state does not know.
 /// </remarks>
 internal sealed record EndState
 {
