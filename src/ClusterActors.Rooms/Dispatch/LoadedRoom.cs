@@ -353,7 +353,9 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {
         var history = turn.Change(History);
-        var changesJobs = turn.Jobs != Jobs;
+
+        // The jobs also differ if a move has handed them over during the turn. A query must not write for that (R8).
+        var changesJobs = turn.Jobs != Jobs && !turn.IsQuery;
         if (ReferenceEquals(history, History) && !changesJobs)
             return false;
         _record = _record with { History = history, Jobs = turn.Jobs };

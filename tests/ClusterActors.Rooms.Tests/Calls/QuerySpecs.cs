@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Records;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -61,6 +62,33 @@ public class QuerySpecs
         await caller.DeliverAsync(first);
 
         Assert.Equal(("1", writes), (await query.WaitAsync(Eventually.Limit), caller.Host.Store.Writes));
+    }
+
+    [Fact]
+    public async Task A_query_that_ends_while_its_room_hands_over_a_job_writes_nothing()
+    {
+        await using var rig = new JobRig();
+        var (started, mayReply, rolledBack) = (RoomHarness.Gate(), RoomHarness.Gate(), RoomHarness.Gate());
+        rig.Rooms.Runtime.Jobs.StopTimeout = Eventually.Limit;
+        rig.Script.OnJob = (_, _) => rolledBack.Task;
+        await rig.StartJobAsync("a");
+        await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 1"), "the attempts");
+        var query = rig.Rooms.Room.CallAsync(new RunQuery(rig.Script.Step(async (_, _) =>
+        {
+            started.SetResult();
+            await mayReply.Task;
+            return "done";
+        }).Step));
+        await started.Task.WaitAsync(Eventually.Limit);
+        var stopped = rig.Rooms.StopRoomsAsync();
+        await JobRig.UntilAsync(async () => (await rig.ReadAsync()).Jobs["a"].PhaseAt(rig.Rooms.Runtime.Node.Now) == JobPhase.Leaving);
+        var writes = rig.Rooms.Store.Writes;
+
+        mayReply.SetResult();
+
+        await stopped.WaitAsync(Eventually.Limit);
+        Assert.Equal(("done", writes), (await query.WaitAsync(Eventually.Limit), rig.Rooms.Store.Writes));
+        rolledBack.SetResult();
     }
 
     [Fact]
