@@ -93,14 +93,17 @@ internal sealed class LifeLoad : IAsyncDisposable
         if (!_names.Contains(node.Name))
             _names.Enqueue(node.Name);
         _clients.Add(StayConnectedAsync(node, client => ChatAsync(node, client)));
-        var random = new Random(_fleet.Plan.Seed + node.Index);
+        var (random, launched) = (new Random(_fleet.Plan.Seed + node.Index), Stopwatch.GetTimestamp());
         if (HasLatecomers)
-            _clients.Add(StayConnectedAsync(node, client => ComeLateAsync(node, client, random)));
+            _clients.Add(StayConnectedAsync(node, client => KnowsAllWorkers() ? ComeLateAsync(node, client, random) : Task.CompletedTask));
         Repeat((client, _) => CountMembersAsync(node, client));
         if (!_fleet.Plan.HasHubs)
             Repeat((client, round) => AskAsync(node, client, round));
         foreach (var kind in Kinds)
             Repeat((client, round) => IncrementAsync(node, client, kind, round));
+
+        // A starting worker completes a join after two seconds, even if no manager has listed the senders to it yet.
+        bool KnowsAllWorkers() => _results.GetValueOrDefault((node.Name, "count the members")).WorkedAt > launched;
 
         void Repeat(Func<LifeClient, int, Task> step) => _clients.Add(StayConnectedAsync(node, async client =>
         {
