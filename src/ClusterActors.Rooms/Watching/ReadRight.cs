@@ -4,6 +4,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <remarks>
 /// The right is a topic of its own, whose value changes only when it is lost. So the shared value travels once for each worker. The room sends a
 /// loss before any later value of another topic. That order holds only within one <see cref="TopicVersion.Generation"/> of the feed.
+/// So a right covers only the values of its own generation. An earlier one can be from a time when the user had no right.
 /// </remarks>
 /// <param name="user">The user.</param>
 internal sealed class ReadRight(string? user)

@@ -120,7 +120,7 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
             var granted = right?.Check();
             if (version.Value.Error is not null)
                 throw version.Value.ToException();
-            if (version.Number > 0 && (granted is null || granted.Generation >= version.Generation))
+            if (version.Number > 0 && (granted is null || granted.Generation == version.Generation))
             {
                 if (!version.Value.IsSameAs(seen?.Value))
                     yield return toItem(seen, version);
