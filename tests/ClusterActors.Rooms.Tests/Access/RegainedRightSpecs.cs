@@ -49,7 +49,7 @@ public class RegainedRightSpecs
         await foreach (var poll in held.Reader.ReadAllAsync(timeout.Token))
         {
             polls.Add(poll);
-            if (((WatchRequest)poll.Body).Poll.Added.Values.Contains(Topics.OfRight("ann")))
+            if (((WatchRequest)poll.Body).Poll.Added.ContainsValue(Topics.OfRight("ann")))
                 held.Writer.TryComplete();
         }
 
