@@ -19,7 +19,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: export
-              image: registry.example.com/clusteractors:0.15
+              image: registry.example.com/clusteractors:0.16
               command:
                 - sh
                 - -c
