@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
@@ -8,7 +9,8 @@ namespace ClusterActors.Membership.Remote;
 
 /// <summary>
 /// Opens connections between members beside those of Akka.Remote, so that heartbeats and leases never wait behind bulk traffic.
-/// They use the same port and the same secrets. Each carries messages in one direction, from the member that has dialed.
+/// They use the same port and the same secrets. Each carries messages in one direction, from the member that has dialed, and
+/// <see cref="Confirmations"/> in the other.
 /// </summary>
 internal interface IBulkTransport
 {
@@ -62,18 +64,23 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     private const int UserTimeout = 18;
     private const int NotSentLowWater = 25;
 
-    // The connection has no heartbeats, and Linux would retransmit for 15 minutes. This leaves a call time for its resend.
-    private const int UnacknowledgedMilliseconds = 10_000;
-
     private readonly FleetAssociation _association;
     private readonly IActorRef _owner;
+    private readonly ILoggingAdapter _log;
     private int _queuedBytes;
+    private long _sentBytes;
+    private long _confirmedBytes;
+    private bool _hasConfirmation;
+
+    // Only the thread of the ticks uses it.
+    private Confirmations.Sender _silence;
 
     /// <summary>Takes over an association, and sends this member's Akka address as its first message.</summary>
-    public BulkConnection(FleetAssociation association, IActorRef owner)
+    public BulkConnection(FleetAssociation association, IActorRef owner, ILoggingAdapter log)
     {
-        (_association, _owner) = (association, owner);
+        (_association, _owner, _log) = (association, owner, log);
         association.OnDequeued = NoteDequeued;
+        association.OnTick = association.IsConfirmed ? CheckConfirmations : null;
         Send(System.Text.Encoding.UTF8.GetBytes($"akka.{association.LocalAddress}"));
         owner.Tell(new BulkEvent.Opened(association.RemoteAddress, this), ActorRefs.NoSender);
         association.ReadHandlerSource.SetResult(this);
@@ -81,17 +88,19 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
 
     public bool HasRoom => Volatile.Read(ref _queuedBytes) < HighWaterBytes;
 
-    /// <summary>Keeps the backlog out of the socket, and limits how long a broken connection goes unnoticed.</summary>
-    public static void Configure(Socket socket)
+    /// <summary>Keeps the backlog out of the socket. If the peer sends no confirmations, it also limits Linux's 15 minutes of retransmissions.</summary>
+    public static void Configure(Socket socket, bool isConfirmed)
     {
         if (!OperatingSystem.IsLinux())
             return;
         try
         {
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes(UnacknowledgedMilliseconds));
+            var milliseconds = (int)(Confirmations.LossTicks * Confirmations.Interval).TotalMilliseconds;
+            if (!isConfirmed)
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes(milliseconds));
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(HighWaterBytes));
         }
-        catch (SocketException)
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
         {
             // A sandbox such as gVisor may lack an option. The connection works without it.
         }
@@ -100,6 +109,7 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     public void Send(byte[] message)
     {
         Interlocked.Add(ref _queuedBytes, Math.Max(message.Length, MinMessageBytes));
+        Interlocked.Add(ref _sentBytes, message.Length);
         _association.Write(UnsafeByteOperations.UnsafeWrap(message));
     }
 
@@ -108,7 +118,26 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     void IHandleEventListener.Notify(IHandleEvent ev)
     {
         if (ev is Disassociated)
+        {
             _owner.Tell(new BulkEvent.Closed(_association.RemoteAddress, this), ActorRefs.NoSender);
+        }
+        else if (ev is InboundPayload confirmation && BinaryPrimitives.TryReadInt64LittleEndian(confirmation.Payload.Span, out var bytes))
+        {
+            Volatile.Write(ref _confirmedBytes, bytes);
+            Volatile.Write(ref _hasConfirmation, true);
+        }
+    }
+
+    private void CheckConfirmations()
+    {
+        _silence = _silence.Tick(Interlocked.Exchange(ref _hasConfirmation, false), Volatile.Read(ref _sentBytes) > Volatile.Read(ref _confirmedBytes));
+        if (!_silence.IsLost)
+            return;
+        _association.Abort();
+        _log.Warning(
+            "Replacing the connection for calls to {Remote}, which has confirmed nothing for {Seconds} s. Check that node, and any firewall or proxy on the way",
+            _association.RemoteAddress,
+            (int)(_silence.SilentTicks * Confirmations.Interval).TotalSeconds);
     }
 
     private void NoteDequeued(int length)
@@ -119,11 +148,20 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     }
 }
 
-/// <summary>The receiving end. Only the association's reader calls it.</summary>
+/// <summary>The receiving end. Only the association's reader calls <see cref="Notify"/>.</summary>
 internal sealed class BulkInput(FleetAssociation association, IActorRef receiver) : IHandleEventListener
 {
     private Address? _peer;
     private bool _isRefused;
+
+    // Only the thread of the ticks uses it.
+    private Confirmations.Receiver _confirmed;
+
+    public void Start()
+    {
+        association.OnTick = association.IsConfirmed ? Confirm : null;
+        association.ReadHandlerSource.SetResult(this);
+    }
 
     public void Notify(IHandleEvent ev)
     {
@@ -131,6 +169,16 @@ internal sealed class BulkInput(FleetAssociation association, IActorRef receiver
             receiver.Tell(ev is InboundPayload input ? new BulkEvent.Received(peer, input.Payload.Memory) : new BulkEvent.InputEnded(peer), ActorRefs.NoSender);
         else if (ev is InboundPayload first && !_isRefused)
             Greet(first.Payload.ToStringUtf8());
+    }
+
+    private void Confirm()
+    {
+        _confirmed = _confirmed.Tick(association.ReceivedBytes);
+        if (!_confirmed.IsDue)
+            return;
+        var message = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(message, _confirmed.Confirmed);
+        association.Write(UnsafeByteOperations.UnsafeWrap(message));
     }
 
     private void Greet(string address)

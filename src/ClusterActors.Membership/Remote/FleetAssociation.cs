@@ -42,11 +42,13 @@ internal sealed class FleetAssociation : AssociationHandle
     private readonly LinkProofs _proofs;
     private readonly bool _canAnnounce;
     private byte[]? _announcement;
+    private long _receivedBytes;
 
     public FleetAssociation(LoopStream socket, SslStream stream, FleetIdentity identity, Address local, Address remote, int maxBytes)
         : base(local, remote)
     {
         (_proofs, _canAnnounce) = identity.Track(stream);
+        IsConfirmed = FleetIdentity.IsConfirmed(stream);
         socket.IsAuthenticated = true;
         _socket = socket;
         _stream = stream;
@@ -56,6 +58,15 @@ internal sealed class FleetAssociation : AssociationHandle
     /// <summary>Gets the length of each message that leaves the send queue. Set it before the first write.</summary>
     public Action<int>? OnDequeued { get; set; }
 
+    /// <summary>Runs once per <see cref="Confirmations.Interval"/> on the thread of the timers.</summary>
+    public Action? OnTick { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Whether this is a <see cref="BulkConnection"/> with <see cref="Confirmations"/>.</summary>
+    public bool IsConfirmed { get; }
+
+    /// <summary>The total length of the messages that have arrived, including the start of an incomplete one.</summary>
+    public long ReceivedBytes => Volatile.Read(ref _receivedBytes);
+
     public override bool Write(ByteString payload) => _output.Writer.TryWrite(payload);
 
     /// <summary>Announces the secrets that this node accepts, or drops the connection if the peer has proven none of them.</summary>
@@ -64,7 +75,7 @@ internal sealed class FleetAssociation : AssociationHandle
     {
         if (!_proofs.ProvesAny(accepted))
         {
-            _socket.Dispose();
+            Abort();
             return false;
         }
 
@@ -87,6 +98,13 @@ internal sealed class FleetAssociation : AssociationHandle
     {
         _output.Writer.TryComplete();
         _leaving.TrySetResult();
+    }
+
+    /// <summary>Closes the connection without sending the queued messages.</summary>
+    public void Abort()
+    {
+        OnTick = null;
+        _socket.Dispose();
     }
 
     /// <summary>Sends and receives messages until one side closes.</summary>
@@ -179,7 +197,14 @@ internal sealed class FleetAssociation : AssociationHandle
             if (count < -MaxAnnouncementBytes || count > _maxBytes)
                 throw new IOException($"a message of {count} bytes");
             var message = new byte[Math.Abs(count)];
-            await _stream.ReadExactlyAsync(message).ConfigureAwait(false);
+            for (var rest = message.AsMemory(); !rest.IsEmpty;)
+            {
+                var read = await _stream.ReadAtLeastAsync(rest, minimumBytes: 1).ConfigureAwait(false);
+                rest = rest[read..];
+                if (count > 0)
+                    Volatile.Write(ref _receivedBytes, _receivedBytes + read);
+            }
+
             if (count >= 0)
                 return UnsafeByteOperations.UnsafeWrap(message);
             if (_canAnnounce)

@@ -52,6 +52,9 @@ internal sealed class FleetIdentity
     // Versions up to 0.14 lack it.
     private static readonly SslApplicationProtocol Bulk = new("cluster-actors-bulk/1");
 
+    // Version 0.15 lacks it.
+    private static readonly SslApplicationProtocol ConfirmedBulk = new("cluster-actors-bulk/2");
+
     private readonly SslStreamCertificateContext _own;
     private readonly byte[] _publicKey;
 
@@ -75,7 +78,7 @@ internal sealed class FleetIdentity
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
-        ApplicationProtocols = [Bulk, WithAnnouncements],
+        ApplicationProtocols = [ConfirmedBulk, Bulk, WithAnnouncements],
         AllowRenegotiation = false,
         AllowTlsResume = false, // authenticate every connection
     };
@@ -91,19 +94,22 @@ internal sealed class FleetIdentity
         AllowTlsResume = false,
     };
 
-    /// <summary>The options for a <see cref="BulkConnection"/>. An older peer picks the second protocol, instead of logging a refusal.</summary>
+    /// <summary>The options for a <see cref="BulkConnection"/>. Version 0.14 picks the last protocol, instead of logging a refusal.</summary>
     public SslClientAuthenticationOptions BulkClient
     {
         get
         {
             var options = Client;
-            options.ApplicationProtocols = [Bulk, WithAnnouncements];
+            options.ApplicationProtocols = [ConfirmedBulk, Bulk, WithAnnouncements];
             return options;
         }
     }
 
     /// <summary>Returns whether both sides have agreed on a <see cref="BulkConnection"/>.</summary>
-    public static bool IsBulk(SslStream stream) => stream.NegotiatedApplicationProtocol == Bulk;
+    public static bool IsBulk(SslStream stream) => stream.NegotiatedApplicationProtocol == Bulk || IsConfirmed(stream);
+
+    /// <summary>Returns whether they have also agreed on <see cref="Confirmations"/>.</summary>
+    public static bool IsConfirmed(SslStream stream) => stream.NegotiatedApplicationProtocol == ConfirmedBulk;
 
     /// <summary>Starts to track the peer's secrets on a connection that this identity has authenticated.</summary>
     /// <returns>

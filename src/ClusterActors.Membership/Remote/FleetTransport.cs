@@ -52,6 +52,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
     private readonly Dialer _dialer = new(Options, TimeProvider.System);
     private RemoteLoop? _loop;
     private Socket? _listening;
+    private ICancelable? _ticks;
     private Address? _self;
 
     /// <summary>Called by Akka.</summary>
@@ -84,6 +85,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
         _self = ToAddress(string.IsNullOrEmpty(host) ? bound.Address.ToString() : host, port > 0 ? port : bound.Port);
         _loop = new RemoteLoop(RuntimeFeature.ToEngine(Enum.Parse<ConnectionEngine>(Config.GetString(EngineKey, nameof(ConnectionEngine.Auto)))));
         _ = AcceptAsync(_listening);
+        _ticks = System.Scheduler.Advanced.ScheduleRepeatedlyCancelable(Confirmations.Interval, Confirmations.Interval, Tick);
         NodeParts.Add(System, this);
         return (_self, _owner);
     }
@@ -116,7 +118,15 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
     public void Dispose()
     {
         _tls.Changed -= CheckSecrets;
+        _ticks?.Cancel();
         _listening?.Dispose();
+    }
+
+    /// <summary>Lets the connections send and check their <see cref="Confirmations"/>.</summary>
+    public void Tick()
+    {
+        foreach (var (association, _) in _open)
+            association.OnTick?.Invoke();
     }
 
     private static async Task<IPAddress> AddressOf(string? host) => host switch
@@ -151,11 +161,11 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
             try
             {
                 var connected = await _dialer.ConnectAsync(addresses, remoteAddress.Port!.Value, limit.Token).ConfigureAwait(false);
-                if (isBulk)
-                    BulkConnection.Configure(connected);
                 socket = new LoopStream(connected, _loop!);
                 var (stream, options) = (new SslStream(socket), isBulk ? identity.BulkClient : identity.Client);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(options, limit.Token)).ConfigureAwait(false);
+                if (isBulk)
+                    BulkConnection.Configure(connected, FleetIdentity.IsConfirmed(stream));
                 if (FleetIdentity.IsBulk(stream) == isBulk)
                     return Open(socket, stream, identity, remoteAddress);
                 await stream.DisposeAsync().ConfigureAwait(false);
@@ -176,7 +186,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
     {
         try
         {
-            _ = new BulkConnection(await DialAsync(peer, isBulk: true).ConfigureAwait(false), owner);
+            _ = new BulkConnection(await DialAsync(peer, isBulk: true).ConfigureAwait(false), owner, _log);
         }
         catch (Exception failure)
         {
@@ -234,7 +244,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
             var isBulk = FleetIdentity.IsBulk(stream);
             var association = Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port));
             if (isBulk)
-                association.ReadHandlerSource.SetResult(new BulkInput(association, await _bulkReceiver.Task.ConfigureAwait(false)));
+                new BulkInput(association, await _bulkReceiver.Task.ConfigureAwait(false)).Start();
             else
                 owner.Notify(new InboundAssociation(association));
         }

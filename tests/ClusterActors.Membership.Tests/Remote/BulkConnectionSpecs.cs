@@ -81,6 +81,60 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    public async Task A_member_of_version_0_15_keeps_its_connection_without_confirmations()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        var (connection, stream) = await ConnectToSilentPeerAsync(listener, "cluster-actors-bulk/1");
+        await using var peer = stream;
+
+        for (var tick = 0; tick < 2 * Confirmations.IdleTicks; tick++)
+            TransportOf(Sys).Tick();
+        connection.Send([1]);
+        connection.Close();
+
+        using var received = new MemoryStream();
+        await peer.CopyToAsync(received).WaitAsync(Eventually.Limit);
+        Assert.Equal([1, 0, 0, 0, 1], received.ToArray()[^5..]);
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Only_a_connection_whose_bytes_reach_no_process_is_closed_with_one_warning()
+    {
+        var (healthy, _, receiver) = await ConnectAsync();
+        healthy.Send([1]);
+        await receiver.ExpectMsgAsync<BulkEvent.Received>(Eventually.Limit);
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+
+        await EventFilter.Warning(contains: "has confirmed nothing for 10 s").ExpectOneAsync(Eventually.Limit, async () =>
+        {
+            var (lost, stream) = await ConnectToSilentPeerAsync(listener, "cluster-actors-bulk/2");
+            await using var peer = stream;
+            Assert.Same(lost, (await ExpectMsgAsync<BulkEvent.Closed>(Eventually.Limit)).Connection);
+        });
+
+        healthy.Send([2]);
+        await receiver.ExpectMsgAsync<BulkEvent.Received>(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task The_start_of_a_large_message_is_confirmed()
+    {
+        TransportOf(Sys).Receive(TestActor);
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, Port);
+        await using var stream = new SslStream(client.GetStream());
+        await stream.AuthenticateAsClientAsync(new FleetIdentity(Secrets.Own).BulkClient);
+
+        await stream.WriteAsync((byte[])[.. BitConverter.GetBytes(100_000), .. new byte[300]]);
+
+        var confirmation = new byte[sizeof(int) + sizeof(long)];
+        while (BitConverter.ToInt64(confirmation, sizeof(int)) == 0)
+            await stream.ReadExactlyAsync(confirmation).AsTask().WaitAsync(Eventually.Limit);
+        Assert.Equal(300, BitConverter.ToInt64(confirmation, sizeof(int)));
+    }
+
+    [Fact]
     public async Task A_withdrawn_secret_closes_the_connection()
     {
         var (_, other, _) = await ConnectAsync();
@@ -113,6 +167,18 @@ public class BulkConnectionSpecs : FleetKit
     private static FleetTransport TransportOf(ActorSystem system) => NodeParts.Find<FleetTransport>(system)!;
 
     private static FleetTls TlsOf(ActorSystem system) => system.Settings.Setup.Get<FleetTls>().Value;
+
+    /// <summary>The peer's kernel acknowledges all bytes, as that of a proxy does.</summary>
+    private async Task<(IBulkConnection Connection, SslStream Peer)> ConnectToSilentPeerAsync(TcpListener listener, string protocol)
+    {
+        listener.Start();
+        var options = new FleetIdentity(Secrets.Own).Server;
+        options.ApplicationProtocols = [new SslApplicationProtocol(protocol)];
+        TransportOf(Sys).Connect(Self.SelfAddress.WithPort(((IPEndPoint)listener.LocalEndpoint).Port), TestActor);
+        var stream = new SslStream(new NetworkStream(await listener.AcceptSocketAsync(), ownsSocket: true));
+        await stream.AuthenticateAsServerAsync(options);
+        return ((await ExpectMsgAsync<BulkEvent.Opened>(Eventually.Limit)).Connection, stream);
+    }
 
     private async Task<(IBulkConnection Connection, ActorSystem Other, TestProbe Receiver)> ConnectAsync()
     {
