@@ -31,6 +31,6 @@ public enum RoomAccess
     /// <summary>Watch its view, read or follow its history, or subscribe to its messages.</summary>
     Read,
 
-    /// <summary>Call the room, or delete it.</summary>
+    /// <summary>Call the room, also with an <see cref="IRoomQuery{TReply}"/>, or delete it.</summary>
     Call,
 }

@@ -11,8 +11,14 @@ public interface IRoomCall<TReply>;
 
 /// <summary>Marks a type as a call that only reads its room. Unless it has an idempotency key, it costs no write, even if it is sent again.</summary>
 /// <remarks>
-/// Its handler fails with an <see cref="InvalidOperationException"/> if it changes the room, sends, publishes, or makes a call that is not a query.
-/// It may run more than once, and its failures have <see cref="RoomException.MayHaveHappened"/> false.
+/// Access rules check it with <see cref="RoomAccess.Call"/>, and not with <see cref="RoomAccess.Read"/>. If a caller may not read its reply, refuse
+/// in the handler.
+/// <para>
+/// Its handler fails with an <see cref="InvalidOperationException"/> if it saves, deletes, sends, publishes, changes the history, alarms, timers or
+/// jobs, or makes a call that is not a query. A change of the state in place does not fail, and a later call can save it. Only <c>TestRoom</c> and
+/// the environment Development report such a change.
+/// </para>
+/// <para>It may run more than once, and its failures have <see cref="RoomException.MayHaveHappened"/> false.</para>
 /// </remarks>
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IRoomQuery<TReply> : IRoomCall<TReply>;

@@ -79,7 +79,8 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
             if (!calls.TryAdd(name, handler))
             {
                 throw new ArgumentException(
-                    $"The calls {calls[name].Call} and {call} of the room {room.FullName} are both named \"{name}\". Rename one with [RoomCall].");
+                    $"The calls {calls[name].Call} and {call} of the room {room.FullName} are both named \"{name}\". "
+                    + NameClash.Remedy(calls[name].Call, call, "Rename one with [RoomCall]."));
             }
         }
 

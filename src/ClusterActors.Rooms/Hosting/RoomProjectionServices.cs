@@ -25,7 +25,12 @@ public static class RoomProjectionServices
         if (namesake is null)
             services.AddSingleton(projection);
         else if (namesake.Type != projection.Type)
-            throw new ArgumentException($"The projections {namesake.Type} and {projection.Type} are both named {projection.Name}. Rename one of the classes.");
+        {
+            throw new ArgumentException(
+                $"The projections {namesake.Type} and {projection.Type} are both named {projection.Name}. "
+                + NameClash.Remedy(namesake.Type, projection.Type, "Rename one of the classes."));
+        }
+
         services.TryAddScoped<TProjection>();
         return services;
     }

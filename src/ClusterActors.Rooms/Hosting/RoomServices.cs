@@ -1,5 +1,6 @@
 using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Jobs;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,7 +25,12 @@ public static class RoomServices
         if (namesake is null)
             services.AddSingleton(room);
         else if (namesake.Type != room.Type)
-            throw new ArgumentException($"{namesake.Type.FullName} and {room.Type.FullName} are both named [Room(\"{room.Name}\")]. Rename one of them.");
+        {
+            throw new ArgumentException(
+                $"{namesake.Type} and {room.Type} are both named [Room(\"{room.Name}\")]. "
+                + NameClash.Remedy(namesake.Type, room.Type, "Rename one of them."));
+        }
+
         services.AddOptions();
         services.TryAddSingleton<RoomRuntime>();
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
@@ -52,7 +58,11 @@ public static class RoomServices
             if (namesake is null)
                 services.AddSingleton(job);
             else if (namesake.Type != job.Type || namesake.Input != job.Input)
-                throw new ArgumentException($"{namesake.Type.Name} and {job.Type.Name} both take an input named {job.Name}. Give each job its own input.");
+            {
+                throw new ArgumentException(
+                    $"{namesake.Type.Name} and {job.Type.Name} both take an input named {job.Name}. "
+                    + NameClash.Remedy(namesake.Input, job.Input, "Give each job its own input."));
+            }
         }
 
         services.TryAddScoped<TJob>();

@@ -472,8 +472,11 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     {
         if (!Saves && !Deletes && _snapshot?.FindChange(Room!.BoxedState) is { } member)
         {
-            var problem = $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
-                + "Call Save(State), or keep a temporary value in a field of the room.";
+            var problem = IsQuery
+                ? $"The query {name} has changed {member} in place, so a later call can save that change. "
+                    + "Work on a copy, or make it an IRoomCall<TReply> that saves."
+                : $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
+                    + "Call Save(State), or keep a temporary value in a field of the room.";
             context.Monitor.Failed(type, key.Id, StateSnapshot.Operation, problem);
         }
     }

@@ -29,6 +29,24 @@ public class RoomRegistrationSpecs
         public ValueTask HandleAsync(Renamed call, CancellationToken cancel) => default;
     }
 
+    private sealed record Put<T>(T Value) : IRoomCall;
+
+    [Room("puts")]
+    private sealed class TwoPuts : Empty, IHandle<Put<int>>, IHandle<Put<string>>
+    {
+        public ValueTask HandleAsync(Put<int> call, CancellationToken cancel) => default;
+
+        public ValueTask HandleAsync(Put<string> call, CancellationToken cancel) => default;
+    }
+
+    [Room("generic")]
+    private sealed class GenericRoom<T> : Empty;
+
+    private sealed class GenericJob<T> : IRoomJob<Put<T>>
+    {
+        public Task RunAsync(Put<T> input, RoomJobContext context, CancellationToken cancel) => Task.CompletedTask;
+    }
+
     private sealed class OneWay(int ignored)
     {
         public int Value => ignored;
@@ -75,6 +93,15 @@ public class RoomRegistrationSpecs
         Refused("Rename one with [RoomCall]", services.AddRoom<Ambiguous>);
 
         static void Refused(string text, Func<object> register) => Assert.Contains(text, Assert.Throws<ArgumentException>(register).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Two_closed_types_of_one_generic_type_are_not_advised_to_rename_one()
+    {
+        var services = new ServiceCollection().AddRoom<GenericRoom<int>>().AddRoomJob<GenericJob<int>>();
+        Func<object>[] clashes = [services.AddRoom<TwoPuts>, services.AddRoom<GenericRoom<string>>, services.AddRoomJob<GenericJob<string>>];
+
+        Assert.All(clashes, register => Assert.EndsWith("declare a separate type for each.", Assert.Throws<ArgumentException>(register).Message));
     }
 
     [Fact]

@@ -22,6 +22,8 @@ public class UnsavedChangeSpecs
 
     public sealed record CountItems : IRoomCall<int>;
 
+    public sealed record Peek : IRoomQuery<int>;
+
     [Room("cart")]
     public sealed class CartRoom : Room<Cart>
     {
@@ -41,6 +43,12 @@ public class UnsavedChangeSpecs
         }
 
         public int Handle(CountItems call) => State.Items.Count;
+
+        public int Handle(Peek query)
+        {
+            State.Items.Add("apple");
+            return State.Items.Count;
+        }
 
         protected override Cart Initial() => new([]);
 
@@ -62,6 +70,17 @@ public class UnsavedChangeSpecs
 
         Assert.StartsWith("Room cart/test: The call Add has changed State.Items", call.Message);
         Assert.Contains("The alarm add has changed State.Items", alarm.Message);
+    }
+
+    [Fact]
+    public async Task A_query_is_not_advised_to_call_Save()
+    {
+        await using var room = TestRoom.Start<CartRoom>();
+
+        var query = await Assert.ThrowsAsync<InvalidOperationException>(() => room.CallAsync(new Peek()));
+
+        Assert.StartsWith("Room cart/test: The query Peek has changed State.Items in place", query.Message);
+        Assert.Contains("Work on a copy", query.Message);
     }
 
     [Fact]
