@@ -172,8 +172,48 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         var manifest = Read(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Actors.*.nupkg")), ".nuspec");
         var tool = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Node.any.*.nupkg"));
 
-        Assert.Contains("id=\"Akka.Remote\" version=\"[1.5.74, 1.6.0-0)\"", manifest, StringComparison.Ordinal);
+        Assert.Contains("id=\"Akka.Remote\" version=\"[1.5.74, 1.6.0-a)\"", manifest, StringComparison.Ordinal);
         Assert.Contains("\"Akka.Remote/1.5.75\"", Read(tool, "ClusterActors.Node.deps.json"), StringComparison.Ordinal);
+    }
+
+    // The SDK packs such a version, so the error would appear only after other packages are published. See NuGet/NuGetGallery#6948.
+    [Fact]
+    public void No_manifest_has_a_version_that_the_public_gallery_refuses()
+    {
+        var versions = Manifests()
+            .SelectMany(manifest => manifest["dependency"].Select(dependency => dependency.Attribute("version")!.Value).Append(manifest["version"].Single().Value))
+            .SelectMany(range => range.Split(['[', '(', ',', ' ', ')', ']'], StringSplitOptions.RemoveEmptyEntries)).Distinct().ToList();
+
+        Assert.Contains(versions, version => version.Contains('-', StringComparison.Ordinal));
+        Assert.DoesNotContain(versions, IsRefusedByGallery);
+    }
+
+    [Theory]
+    [InlineData("1.6.0-0", true)]
+    [InlineData("1.6.0-1a", true)]
+    [InlineData("1.6.0", false)]
+    [InlineData("1.6.0-a", false)]
+    [InlineData("1.6.0-0.1", false)]
+    [InlineData("1.6.0-beta-1", false)]
+    public void The_gallery_refuses_a_label_that_has_no_dot_and_begins_with_a_digit(string version, bool isRefused) =>
+        Assert.Equal(isRefused, IsRefusedByGallery(version));
+
+    [Fact]
+    public void Every_package_has_an_icon_and_points_to_the_news() => Assert.All(Directory.GetFiles(_packages.Within("packages"), "*.nupkg"), file =>
+    {
+        var manifest = Manifest(file);
+        using var package = ZipFile.OpenRead(file);
+
+        Assert.NotNull(package.GetEntry(manifest["icon"].Single().Value));
+        Assert.Contains("docs/news.md", manifest["releaseNotes"].Single().Value, StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public void The_main_package_has_tags_for_rooms_and_the_store()
+    {
+        var manifest = Manifests().Single(manifest => manifest["id"].Single().Value == "ClusterActors.Actors");
+
+        Assert.Superset(new HashSet<string> { "cluster", "rooms", "store" }, manifest["tags"].Single().Value.Split(' ').ToHashSet());
     }
 
     [Fact]
@@ -209,8 +249,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     [Fact]
     public void A_package_depends_only_on_packages_that_are_packed_with_it()
     {
-        var files = Directory.GetFiles(_packages.Within("packages"), "*.nupkg");
-        var manifests = files.Select(file => XDocument.Parse(Read(file, ".nuspec")).Descendants().ToLookup(element => element.Name.LocalName)).ToList();
+        var manifests = Manifests();
         var needed = manifests.SelectMany(manifest => manifest["dependency"]).Select(dependency => dependency.Attribute("id")!.Value);
 
         Assert.Subset(
@@ -225,7 +264,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     [Fact]
     public void The_release_procedure_pushes_every_package_after_those_that_it_needs()
     {
-        var loop = Regex.Match(File.ReadAllText(Repository.PathOf("CONTRIBUTING.md")), "for name in ([^;]+);").Groups[1].Value;
+        var loop = Regex.Match(File.ReadAllText(Repository.PathOf("docs/contribute/release.md")), "for name in ([^;]+);").Groups[1].Value;
         var order = Regex.Matches(loop, @"[\w.-]+").Select(name => $"ClusterActors.{name.Value}").ToList();
 
         Assert.All(Directory.GetFiles(_packages.Within("packages"), "*.nupkg"), file =>
@@ -360,6 +399,13 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         using var reader = new StreamReader(archive.Entries.Single(entry => entry.FullName.EndsWith(ending, StringComparison.Ordinal)).Open());
         return reader.ReadToEnd();
     }
+
+    private static bool IsRefusedByGallery(string version) => Regex.IsMatch(version, @"^[\d.]+-[^a-zA-Z][^.+]*$");
+
+    private static ILookup<string, XElement> Manifest(string package) =>
+        XDocument.Parse(Read(package, ".nuspec")).Descendants().ToLookup(element => element.Name.LocalName);
+
+    private List<ILookup<string, XElement>> Manifests() => [.. Directory.GetFiles(_packages.Within("packages"), "*.nupkg").Select(Manifest)];
 
     private Task<string> DotnetAsync(params string[] arguments) => Programs.DotnetAsync(_packages.Root, arguments);
 

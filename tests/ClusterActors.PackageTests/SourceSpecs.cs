@@ -61,6 +61,11 @@ public sealed class SourceSpecs : IDisposable
         var output = Path.Combine(_folder.Path, "src/ClusterActors.Client/obj/Debug");
         var manifest = XDocument.Load(Assert.Single(Directory.GetFiles(output, "*.nuspec")));
         Assert.Equal(link, manifest.Descendants().SingleOrDefault(element => element.Name.LocalName == "projectUrl")?.Value);
+        Assert.Equal(
+            link?.EndsWith("README.md", StringComparison.Ordinal) == true
+                ? link.Replace("README.md", "news.md", StringComparison.Ordinal)
+                : "See docs/news.md in the source repository.",
+            manifest.Descendants().Single(element => element.Name.LocalName == "releaseNotes").Value);
         Assert.Equal(link, (string?)JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(output, "net10.0/npm/package/package.json")))!["homepage"]);
 
         async Task<string> GitAsync(params string[] arguments)
