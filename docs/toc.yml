@@ -125,6 +125,8 @@
           href: operate/upgrade.md
         - name: Older upgrades
           href: ../UPGRADING.md
+        - name: Upgrade from 0.11 or older
+          href: operate/upgrade-older.md
     - name: Reference
       items:
         - name: Errors and troubleshooting
@@ -171,5 +173,7 @@
       href: contribute/performance.md
     - name: Contributing
       href: ../CONTRIBUTING.md
+    - name: Make a release
+      href: contribute/release.md
 - name: News
   href: news.md
