@@ -148,7 +148,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         var late = now - _started - _timeout;
         if (late >= 0)
             Volatile.Write(ref _waitingSince, NotWaiting);
-        if (late >= (_body is OneWayRequest ? OneWayLinger : 0))
+        if (late >= (_body is OneWayRequest ? OneWayLinger : _body is WatchRequest && IsReplyOnItsWay ? WatchPoll.MaxBacklog : 0))
             Fail(
                 RoomError.Timeout,
                 FormattableString.Invariant($"There was no result within {Math.Max(_timeout, 0) / 1000.0:0.###} s. {_lastProblem}").TrimEnd());

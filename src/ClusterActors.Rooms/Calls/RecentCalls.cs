@@ -33,8 +33,10 @@ internal sealed class RecentCalls(RoomClock clock)
         ref var entry = ref CollectionsMarshal.GetValueRefOrAddDefault(_bySlot, SlotOf(request), out var exists);
         if (exists && entry.Sequence >= request.Id.Sequence)
         {
-            var isAnswered = entry.Sequence == request.Id.Sequence && entry.SentTo is not { IsQueued: true };
-            return (isAnswered ? entry.Reply : null) ?? RoomReply.Of(request, RoomStatus.InProgress);
+            if (entry.Sequence > request.Id.Sequence || entry.Reply is null || entry.SentTo is { IsQueued: true })
+                return RoomReply.Of(request, RoomStatus.InProgress);
+            entry.SentTo = request.ReplyTo as IQueuedReplyTarget;
+            return entry.Reply;
         }
 
         entry = new Entry(request.Id.Sequence, request.Deadline, null);

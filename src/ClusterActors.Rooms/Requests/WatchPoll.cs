@@ -19,6 +19,9 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
     /// <summary>How many milliseconds a worker waits for the reply, and a room for the next poll.</summary>
     public const long Timeout = 30_000;
 
+    /// <summary>How many milliseconds longer both wait while the reply is in a backlog. Beginning again would add whole values to that backlog.</summary>
+    public const long MaxBacklog = 90_000;
+
     /// <summary>The least that a push takes from the <see cref="Credit"/>.</summary>
     public const int MinPushBytes = 1024;
 
@@ -32,4 +35,8 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
     /// <summary>Whether the worker takes a value in several replies. One of version 0.9 does not.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesParts { get; init; }
+
+    /// <summary>Whether the worker waits for the <see cref="MaxBacklog"/>. One of version 0.15 does not, so its reply is dropped at the deadline.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WaitsForBacklog { get; init; }
 }

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 
@@ -44,7 +45,7 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
     public bool HasAnyOfFirst(long count) =>
         (_bulky.TryPeek(out var bulky) && bulky.Number < count) || (_others.TryPeek(out var other) && other.Number < count);
 
-    /// <summary>Returns whether a request or a large reply of a call is waiting here. Polls do not count, because their rooms must see each attempt.</summary>
+    /// <summary>Returns whether the request of a call, its large reply or the last reply to a poll is waiting here.</summary>
     public bool Holds(RoomCallId call) => _calls.Contains(call);
 
     /// <summary>Adds an item, unless the queue is full.</summary>
@@ -76,9 +77,13 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
 
     private void List(in LinkOutbox.Item item, bool isQueued)
     {
-        if (item.IsPoll || !item.HasCaller || (item.Reply is not null && !IsBulky(item)))
+        if (!item.HasCaller || (item.Reply is not null && !IsBulky(item)))
             return;
-        item.Path?.IsQueued = isQueued;
+        item.Path?.NoteQueued(isQueued);
+
+        // A room must see each attempt of a poll, and a push does not end one.
+        if (item.IsPoll && item.Reply is not { Status: RoomStatus.Done })
+            return;
         if (isQueued)
             _calls.Add(item.Id);
         else

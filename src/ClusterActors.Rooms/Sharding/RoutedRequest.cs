@@ -22,16 +22,26 @@ internal sealed record LinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppre
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>
 internal sealed class ReturnPath(LinkOutbox link, Address origin, RoomRequest request) : IQueuedReplyTarget
 {
+    private int _queued;
+
     public Address Origin => origin;
 
     public int Shard { get; } = RoomShards.Of(request.Room);
 
     public bool IsPoll { get; } = request.Body is WatchRequest;
 
-    /// <summary>The deadline of the call. The sender of a one-way call waits longer, to learn that it was cancelled.</summary>
-    public long AwaitedUntil { get; } = request.Deadline + (request.Body is OneWayRequest ? Tolerances.GracePeriod : 0);
+    /// <summary>The deadline of the call. The sender of a one-way call waits longer, to learn that it was cancelled, and a poll for a backlog.</summary>
+    public long AwaitedUntil { get; } = request.Deadline + request.Body switch
+    {
+        OneWayRequest => Tolerances.GracePeriod,
+        WatchRequest { Poll.WaitsForBacklog: true } => WatchPoll.MaxBacklog,
+        _ => 0,
+    };
 
-    public bool IsQueued { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    public bool IsQueued => Volatile.Read(ref _queued) > 0;
+
+    /// <summary>Notes that a reply has entered or left a queue. A poll can have several there.</summary>
+    public void NoteQueued(bool isQueued) => Interlocked.Add(ref _queued, isQueued ? 1 : -1);
 
     public void OnReply(RoomReply reply) => link.Return(this, reply);
 }

@@ -108,6 +108,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)])
             {
                 TakesParts = true,
+                WaitsForBacklog = true,
                 Credit = Credit,
             };
             _added.ExceptWith(added);

@@ -77,6 +77,9 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         public RoomRequest? Held { get; set; }
 
+        /// <summary>Where the last reply to its latest poll has gone, if that is another worker.</summary>
+        public IQueuedReplyTarget? SentTo { get; set; }
+
         /// <summary>What is left of the held poll's <see cref="WatchPoll.Credit"/>.</summary>
         public int Credit { get; set; }
 
@@ -228,10 +231,14 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     {
         foreach (var (id, feed) in _feeds)
         {
-            if (now >= feed.Due && feed.Held is null && _feeds.Remove(id))
-                Remove(feed, [.. feed.Watches.Keys]);
-            else if (now >= feed.Due)
+            if (now < feed.Due)
+                continue;
+            if (feed.Held is not null)
                 EndPoll(feed);
+            else if (feed.SentTo is { IsQueued: true })
+                feed.Due = now + WatchPoll.Timeout;
+            else if (_feeds.Remove(id))
+                Remove(feed, [.. feed.Watches.Keys]);
         }
     }
 
@@ -324,7 +331,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     {
         if (feed.Held is not { } held)
             return;
-        feed.Held = null;
+        (feed.Held, feed.SentTo) = (null, held.ReplyTo as IQueuedReplyTarget);
         feed.Due = clock.Now + WatchPoll.Timeout;
         Reply(held, reply ?? WatchReply.Write(feed.Sender, feed.NextNumber, [], out _));
     }

@@ -144,6 +144,23 @@ public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
         Assert.Equal(1, Resends);
     }
 
+    [Theory]
+    [InlineData(true, 120)]
+    [InlineData(false, 30)]
+    public void A_poll_waits_beyond_its_deadline_only_for_an_announced_reply(bool isAnnounced, int seconds)
+    {
+        Call("a", body: new WatchRequest(new WatchPoll(1, 1, [], []) { WaitsForBacklog = true }));
+        if (isAnnounced)
+            Worker.Runtime.Caller.NoteAnnounced(_sent.Single().Id, new ReplyRoute());
+
+        Pass((seconds - 1) * 1000);
+        Assert.Single(Worker.Runtime.Caller.ListInFlight());
+        Pass(2100);
+
+        Assert.Empty(Worker.Runtime.Caller.ListInFlight());
+        Assert.Equal(isAnnounced, Resends == 0);
+    }
+
     /// <remarks>The reads use a fifth of the link, and a resend costs as much as ten of them.</remarks>
     [Theory]
     [InlineData(1, 30_000, 3000, false)]
