@@ -3,8 +3,8 @@ namespace ClusterActors.Rooms.Watching;
 /// <summary>The right of one watcher to a topic that it shares with other users, such as the head of the history.</summary>
 /// <remarks>
 /// The right is a topic of its own, whose value changes only when it is lost. So the shared value travels once for each worker. The room sends a
-/// loss before any later value of another topic. That order holds only within one <see cref="TopicVersion.Generation"/> of the feed.
-/// So a right covers only the values of its own generation. An earlier one can be from a time when the user had no right.
+/// loss before any later value of another topic, and a new right after the shared views that are at least as new. That order holds only within
+/// one <see cref="TopicVersion.Generation"/> of the feed, so a right covers only the values of its own generation.
 /// </remarks>
 /// <param name="user">The user.</param>
 internal sealed class ReadRight(string? user)

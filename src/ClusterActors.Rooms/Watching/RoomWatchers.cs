@@ -47,13 +47,22 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         public Topic Topic => topic;
 
         /// <summary>The value that the feed has, or is receiving in parts.</summary>
-        public TopicValue? Sent { get; set; }
+        public TopicValue? Sent { get; private set; }
 
         /// <summary>What the feed has of it.</summary>
-        public TopicValue? Received { get; set; }
+        public TopicValue? Received { get; private set; }
 
         /// <summary>The reply that has carried it. Topics that did not fit into a reply are first in the next.</summary>
-        public long SentIn { get; set; }
+        public long SentIn { get; private set; }
+
+        /// <summary>The <see cref="_clock"/> when <see cref="Sent"/> began to travel. It was the newest value then.</summary>
+        public long BegunAt { get; private set; }
+
+        /// <summary>The same for the oldest value that the feed can still show; <see langword="null"/> if it has been sent none.</summary>
+        public long? OldestAt { get; private set; }
+
+        /// <summary>The <see cref="_clock"/> when a right first had to be sent.</summary>
+        public long? GrantedAt { get; set; }
 
         /// <summary>A value that travels in parts is completed first. Otherwise a busy room might never deliver one.</summary>
         public TopicValue Next => Received is { IsIncomplete: true } ? Sent! : topic.Value!;
@@ -62,6 +71,19 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         public long Rank => topic.Value!.Error is null ? SentIn : -1;
 
         public bool IsDue => topic.ShownAt > addedAt && (Received is { IsIncomplete: true } || !ReferenceEquals(topic.Value, Sent));
+
+        /// <summary>Whether it is a <see cref="ReadRight"/> that the feed does not have yet.</summary>
+        public bool IsNewRight => Sent is null && topic.Value!.Error is null && Topics.IsRight(topic.Name);
+
+        /// <summary>Notes that <see cref="Next"/>, or a further part of it, is in a reply.</summary>
+        public void NoteSent(TopicValue received, long reply, long clock)
+        {
+            if (Received is not { IsIncomplete: true })
+                BegunAt = clock;
+            if (OldestAt is null || !received.IsIncomplete)
+                OldestAt = BegunAt;
+            (Sent, Received, SentIn) = (Next, received, reply);
+        }
     }
 
     private sealed class Feed
@@ -303,20 +325,16 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         if (_due.Count == 0)
             return;
+        var hasWithheld = _rights > 0 && WithholdNewRights();
         _due.Sort(static (first, second) => (first.Rank, first.Number).CompareTo((second.Rank, second.Number)));
         foreach (var watch in _due)
             _changes.Add(new TopicChange(watch.Number, watch.Received, feed.Fit(watch.Next)));
         var reply = WatchReply.Write(feed.Sender, feed.NextNumber++, CollectionsMarshal.AsSpan(_changes), out var written);
         feed.Replies++;
         for (var index = 0; index < written.Count; index++)
-        {
-            var watch = _due[index];
-            watch.Sent = watch.Next;
-            watch.Received = written[index];
-            watch.SentIn = feed.Replies;
-        }
+            _due[index].NoteSent(written[index], feed.Replies, _clock);
 
-        var isAllSent = !_due.Exists(static watch => watch.IsDue);
+        var isAllSent = !hasWithheld && !_due.Exists(static watch => watch.IsDue);
         _due.Clear();
         _changes.Clear();
         feed.Credit -= Math.Max(reply.Length, WatchPoll.MinPushBytes);
@@ -324,6 +342,16 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             Send(feed.Held!, new RoomReply(feed.Held!.Id, RoomStatus.InProgress, reply));
         else
             EndPoll(feed, reply);
+    }
+
+    /// <summary>Keeps a new right back while the feed can show a shared view from before it. A busy view delays it by at most two values.</summary>
+    /// <returns>Whether it has removed one from the due watches.</returns>
+    private bool WithholdNewRights()
+    {
+        if (!_due.Exists(static watch => watch.IsNewRight))
+            return false;
+        var oldest = _due.Where(static watch => Topics.IsShared(watch.Topic.Name)).Min(static watch => watch.OldestAt);
+        return _due.RemoveAll(watch => watch.IsNewRight && (watch.GrantedAt ??= _clock) > oldest) > 0;
     }
 
     /// <summary>Sends the last reply to the held poll, if there is one.</summary>

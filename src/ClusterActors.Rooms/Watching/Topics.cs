@@ -23,6 +23,9 @@ internal static class Topics
 
     public static bool IsView(string topic) => topic != History && !IsRight(topic);
 
+    /// <summary>Whether it is a view that users can watch with a <see cref="ReadRight"/>.</summary>
+    public static bool IsShared(string topic) => topic.StartsWith(View, StringComparison.Ordinal);
+
     /// <summary>Whether the room's rules decide about the topic.</summary>
     public static bool IsChecked(string topic) => topic.StartsWith(OwnView, StringComparison.Ordinal) || IsRight(topic);
 
