@@ -29,7 +29,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 {
     private enum State
     {
-        /// <summary>The actor does not know its room. The first request names it.</summary>
+        /// <summary>The actor does not know its room. The first request other than a probe names it.</summary>
         New,
 
         /// <summary>The record is being read and fenced (R1). Requests wait until <see cref="LoadEnded"/> arrives.</summary>
@@ -74,6 +74,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     private Task<LoadEnded>? _load;
     private MemoryGuard.Admission? _admission;
     private long _stopAt = CheckTimer.Never;
+    private long _unusedAt = CheckTimer.Never;
     private long _loadedAt;
 
     public RoomActor(RoomFeatures features, IRoomParent parent)
@@ -91,9 +92,13 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
     private long AdmissionEndsAt => _admission is null ? CheckTimer.Never : _loadedAt + FirstCallTime;
 
-    /// <summary>When a room with access rules stops, because it has admitted no visitor and has nothing else to do.</summary>
-    private long UnvisitedAt =>
-        _state == State.Running && _type!.HasRules && !_live!.WasUsed && !HasWork ? _loadedAt + RoomVisits.Linger : CheckTimer.Never;
+    /// <summary>When the actor stops, because it has got only probes, or because its access rules have admitted no visitor and it has no work.</summary>
+    private long UnvisitedAt => _state switch
+    {
+        State.New => _unusedAt,
+        State.Running when _type!.HasRules && !_live!.WasUsed && !HasWork => _loadedAt + RoomVisits.Linger,
+        _ => CheckTimer.Never,
+    };
 
     private long NextCheck => Math.Min(Math.Min(_stopAt, UnvisitedAt), Math.Min(AdmissionEndsAt, _dispatcher?.NextCheck ?? CheckTimer.Never));
 
@@ -121,6 +126,11 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     {
         switch (_state, message)
         {
+            case (State.New, RoomRequest { Body: CallRequest { IsProbe: true }, ReplyTo: not null } probe) when _mailbox.MayAct():
+                // The request that follows decides whether the load may use the reserve of a full disk.
+                _mailbox.Recent.Refuse(probe, RoomStatus.Unknown, "No room handles a probe.");
+                _unusedAt = _context.Clock.Now + RoomVisits.Linger;
+                break;
             case (State.New, RoomRequest first):
                 BeginLoad(first);
                 Accept(first);

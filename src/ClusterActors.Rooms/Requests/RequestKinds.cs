@@ -113,6 +113,11 @@ internal static class RequestKinds
 /// <summary>Runs the handler of a call.</summary>
 internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 {
+    /// <summary>Finds the worker of a shard. It is a call that no room has, which every version refuses without running any code.</summary>
+    public static CallRequest Probe { get; } = new(new SerializedCall("", []));
+
+    public bool IsProbe => Name == Probe.Name;
+
     public override RequestKind Kind => RequestKind.Call;
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json);

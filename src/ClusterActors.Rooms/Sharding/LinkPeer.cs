@@ -12,9 +12,11 @@ namespace ClusterActors.Rooms.Sharding;
 /// <summary>What a <see cref="RoomLinkActor"/> needs for connections of its own.</summary>
 /// <param name="Transport">Opens them.</param>
 /// <param name="Clock">The worker's clock.</param>
-/// <param name="OnOverflow">Called for each item that does not fit into the queue for a worker.</param>
+/// <param name="OnOverflow">Called for each item that does not fit into a queue, with the worker for which that is.</param>
 /// <param name="OnAnnounced">Called for each call of this worker whose reply waits in the queue of another.</param>
-internal sealed record LinkConnections(IBulkTransport Transport, RoomClock Clock, Action<Address> OnOverflow, Action<RoomCallId, ReplyRoute> OnAnnounced)
+/// <param name="IsLive">Returns whether a room is running on this worker.</param>
+internal sealed record LinkConnections(
+    IBulkTransport Transport, RoomClock Clock, Action<string> OnOverflow, Action<RoomCallId, ReplyRoute> OnAnnounced, Func<RoomKey, bool> IsLive)
 {
     public long MaxQueuedBytes { get; init; } = LinkQueue.DefaultMaxBytes;
 }
@@ -98,7 +100,7 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
         }
         else if (!_queue!.TryAdd(item))
         {
-            connections!.OnOverflow(address);
+            connections!.OnOverflow(address.ToString());
             Drop(item, "too many calls and replies are waiting for the connection to the room's worker");
         }
         else if (item.Reply is { Status: RoomStatus.Done } && _queue.Holds(item.Id) && _unannounced.Count < MaxUnannounced)

@@ -7,8 +7,8 @@ namespace ClusterActors.Rooms.Sharding;
 /// <summary>Keeps a burst of requests out of Akka.Remote while the home of their shard is unknown. It belongs to a <see cref="RoomLinkActor"/>.</summary>
 /// <remarks>
 /// The region forwards requests on the connection of the heartbeats, so it gets only a few kilobytes for a shard. Later requests wait here, and a
-/// probe takes their place. It is a call that no room has, which every version refuses without running any code. The requests then go to the
-/// worker that has replied. A probe can be lost like any request, so the resends of the waiting calls repeat it.
+/// probe takes their place. The requests then go to the worker that has replied to it. A probe can be lost like any request, so the resends of the
+/// waiting calls repeat it.
 /// </remarks>
 /// <param name="connections">The clock and the limit.</param>
 /// <param name="deliver">Passes a probe to the region.</param>
@@ -20,6 +20,9 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
 
         /// <summary>How much the region has got since the last reply.</summary>
         public int ForwardedBytes { get; set; }
+
+        /// <summary>The room of the last of those requests.</summary>
+        public RoomKey? LastForwarded { get; set; }
 
         public long ProbedAt { get; set; }
     }
@@ -34,8 +37,6 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
     // The resends of one sweep share a probe.
     private const int ResendPauseMilliseconds = 20;
 
-    private static readonly CallRequest Probe = new(new SerializedCall("", []));
-
     private readonly Shard?[] _shards = new Shard?[RoomShards.Count];
     private readonly long _caller = Random.Shared.NextInt64();
     private long _probes;
@@ -45,21 +46,31 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
     {
         var shard = _shards[number] ??= new Shard(new LinkQueue(connections.Clock, connections.MaxQueuedBytes));
         var (bytes, isFirst) = (request.Body.Wire.Payload.Length + EnvelopeBytes, shard.Waiting.IsEmpty);
+
+        // A room of this worker replies to its caller directly, so no reply releases its shard.
+        if (shard.LastForwarded is { } earlier && connections.IsLive(earlier))
+            (shard.ForwardedBytes, shard.LastForwarded) = (0, null);
         if (isFirst && shard.ForwardedBytes + bytes <= MaxForwardedBytes)
         {
-            shard.ForwardedBytes += bytes;
+            (shard.ForwardedBytes, shard.LastForwarded) = (shard.ForwardedBytes + bytes, request.Room);
             return false;
         }
 
         if (shard.Waiting.Holds(request.Id))
+        {
             request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.InProgress));
+        }
         else if (!shard.Waiting.TryAdd(new LinkOutbox.Item(request, null, null)))
+        {
+            connections.OnOverflow($"the worker with shard {number}");
             request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Retry, "too many calls are waiting for the room's shard"));
+        }
+
         var now = connections.Clock.Uptime;
         if (isFirst || now - shard.ProbedAt >= (request.IsResend ? ResendPauseMilliseconds : ProbePauseMilliseconds))
         {
             shard.ProbedAt = now;
-            deliver(new RoomRequest(request.Room, Probe, new RoomCallId(_caller, 0, ++_probes), request.SentAt, request.Deadline));
+            deliver(new RoomRequest(request.Room, CallRequest.Probe, new RoomCallId(_caller, 0, ++_probes), request.SentAt, request.Deadline));
         }
 
         return true;

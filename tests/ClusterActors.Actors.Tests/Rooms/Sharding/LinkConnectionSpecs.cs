@@ -60,6 +60,7 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     private Connection _connection = null!;
     private Akka.Cluster.Member _otherMember = null!;
     private int _overflows;
+    private volatile bool _isLocal;
 
     public LinkConnectionSpecs()
         : base(Member, "fleet")
@@ -78,7 +79,10 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         other.Join(own.SelfAddress);
         await Eventually.EqualsAsync(2, () => own.State.Members.Count(member => member.Status == MemberStatus.Up), "members that are up");
         _otherMember = own.State.Members.Single(member => member.Address == other.SelfAddress);
-        var connections = new LinkConnections(this, _clock, _ => _overflows++, (_, route) => TestActor.Tell(route)) { MaxQueuedBytes = 10 * Large };
+        var connections = new LinkConnections(this, _clock, _ => _overflows++, (_, route) => TestActor.Tell(route), _ => _isLocal)
+        {
+            MaxQueuedBytes = 10 * Large,
+        };
         _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, _losses, () => { }, connections));
         _link.Tell(new RoomLinkActor.UseRegion(_region));
         await OpenAsync();
@@ -127,6 +131,28 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         var probe = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox);
         probe.ReplyTo!.OnReply(RoomReply.Of(probe, RoomStatus.Unknown));
         Assert.True(await _region.ExpectMsgAsync<RoutedRequest>() is { Request: { Id.Sequence: 1, IsResend: false } });
+    }
+
+    [Fact]
+    public async Task A_request_that_does_not_fit_beside_those_that_wait_for_a_probe_is_refused_and_counted()
+    {
+        for (var sequence = 1; sequence <= 11; sequence++)
+            _outbox.Send(RequestOf(sequence, Large));
+
+        await ExpectMsgAsync<RoomReply>(reply => reply is { Status: RoomStatus.Retry, Id.Sequence: 11 });
+        Assert.Equal(1, _overflows);
+    }
+
+    [Fact]
+    public async Task Requests_that_start_rooms_on_this_worker_need_no_probe()
+    {
+        _isLocal = true;
+
+        for (var sequence = 1; sequence <= 100; sequence++)
+        {
+            _outbox.Send(RequestOf(sequence));
+            Assert.Equal("add", (await _region.ExpectMsgAsync<RoutedRequest>()).Request.Body.Name);
+        }
     }
 
     [Fact]
@@ -199,6 +225,31 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == 1);
         await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == 3);
         await _wire.ExpectMsgAsync<RoomCodec.ShardReply>();
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_replies_to_a_poll_count_as_queued_and_outlast_its_deadline_unless_its_worker_has_version_0_15(bool waitsForBacklog)
+    {
+        _connection.HasRoom = false;
+        var poll = RequestOf(1) with { Body = new WatchRequest(new WatchPoll(1, 1, [], []) { WaitsForBacklog = waitsForBacklog }) };
+        SendFromPeer(batch => RoomCodec.Write(batch, poll, wantsReply: true));
+        var path = (IQueuedReplyTarget)RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox).ReplyTo!;
+        path.OnReply(new RoomReply(poll.Id, RoomStatus.InProgress, new byte[Large]));
+        await FlushedAsync();
+        Assert.True(path.IsQueued);
+        path.OnReply(new RoomReply(poll.Id, RoomStatus.Done, new byte[8]));
+        await FlushedAsync();
+
+        _time.Advance(TimeSpan.FromMinutes(1));
+        await QueueReplyAsync(RequestOf(2));
+        Assert.Equal(waitsForBacklog, path.IsQueued);
+        Drain();
+
+        await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == (waitsForBacklog ? 1 : 2));
+        Assert.Equal(waitsForBacklog ? [1, 1, 2] : [2], await SentAsync(waitsForBacklog ? 3 : 1));
+        Assert.False(path.IsQueued);
     }
 
     [Fact]
