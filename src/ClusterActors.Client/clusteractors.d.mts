@@ -201,6 +201,54 @@ export interface CommandError extends Error {
 export function command<TResult = any>(
   connection: HubConnectionLike, method: string, args?: readonly unknown[], options?: CommandOptions): Promise<TResult>;
 
+/** What a server offers of one room type. `MapRoomHub` generates these as the members of `Rooms`. */
+export interface OfferedRoom {
+  id: string | null;
+  calls: object;
+}
+
+type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;
+type CallArguments<TInput> = {} extends TInput ? [input?: TInput, options?: CommandOptions] : [input: TInput, options?: CommandOptions];
+
+export interface RoomCalls<TCalls> {
+  /**
+   * Makes an offered call, and resolves with its reply. It retries like `command`, takes effect once, and rejects with a `CommandError`.
+   * The view can still be the old one when it resolves.
+   */
+  call<TName extends keyof TCalls & string>(name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">>): Promise<PartOf<TCalls[TName], "reply">>;
+}
+
+export interface RoomView<TView> {
+  /** Calls `onView` with the room's newest view, like the function `watch`. Returns a function that ends the watch. */
+  watch(onView: (view: TView) => void, options?: WatchOptions): () => void;
+}
+
+export interface RoomHistory<TEntry> {
+  /** Calls `onEntry` for each entry of the room's history, like the function `follow`. Returns a function that ends it. */
+  follow(onEntry: (entry: TEntry, number: number) => void, options?: FollowOptions<TEntry>): () => void;
+}
+
+/** One room. It has `watch` and `follow` only if the server offers its view and its history. */
+export type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"]>
+  & (TRoom extends { view: infer TView } ? RoomView<TView> : {})
+  & (TRoom extends { entry: infer TEntry } ? RoomHistory<TEntry> : {});
+
+export interface RoomClient<TRooms extends Record<keyof TRooms, OfferedRoom>> {
+  /** Returns a reference to a room, and sends nothing. Pass no id if the server offers only the user's own room. */
+  get<TType extends keyof TRooms & string>(
+    type: TType, ...id: TRooms[TType]["id"] extends null ? [] : null extends TRooms[TType]["id"] ? [id?: string] : [id: TRooms[TType]["id"]]
+  ): RoomRef<TRooms[TType]>;
+}
+
+/** Any offers, for a page without generated types. */
+export type AnyRooms = Record<string, { id: string | null; calls: Record<string, { input: any; reply: any }>; view: any; entry: any }>;
+
+/**
+ * Returns the rooms of a hub that the server maps with `MapRoomHub`. Pass the type `Rooms` of its generated file, so that the compiler
+ * checks each name, input, reply, view and entry. You can call this before `start()`.
+ */
+export function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(connection: HubConnectionLike): RoomClient<TRooms>;
+
 /**
  * Calls `onStatus` with the status of a connection and of all its watches and follows, and again after each change.
  * `error` is the reason, if one is known. Returns a function that ends the calls.

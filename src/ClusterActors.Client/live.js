@@ -8,6 +8,8 @@
 //   await startWithRetry(connection);
 //   await command(connection, "Say", [id, text]);
 //
+// For a hub of MapRoomHub, roomsOf(connection).get(type, id) has the same three functions as watch, follow and call.
+//
 // This file needs no build step. The npm package exports the same functions, and clusteractors.d.mts documents them. Times are in ms.
 globalThis.ClusterActors = (() => {
   "use strict";
@@ -860,6 +862,37 @@ globalThis.ClusterActors = (() => {
     return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, snapshotOf(member)]));
   }
 
+  // The rooms of a hub that the server maps with MapRoomHub
+
+  const callMethod = "ClusterActors.Call";
+
+  function roomsOf(connection) {
+    checkConnection(connection);
+    return { get: (type, id = null) => roomOf(connection, type, id) };
+  }
+
+  function roomOf(connection, type, id) {
+    if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
+    if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
+    const checked = callback => {
+      if (typeof callback !== "function") throw new TypeError("The first argument must be a function.");
+      return callback;
+    };
+    return {
+      watch: (onView, options) => watch(connection, "ClusterActors.Watch", [type, id], checked(onView), options),
+      follow: (onEntry, options) => follow(connection, "ClusterActors.Follow", [type, id], checked(onEntry), options),
+      async call(name, input = {}, options) {
+        if (typeof name !== "string") throw Object.assign(new TypeError("The first argument must be the name of a call."), { mayHaveHappened: false });
+        try {
+          return await command(connection, callMethod, [type, id, name, input], options);
+        } catch (error) {
+          if (error.message?.startsWith(`${callMethod}:`)) error.message = `${type}.${name}${error.message.slice(callMethod.length)}`;
+          throw error;
+        }
+      },
+    };
+  }
+
   // Callbacks
 
   function checkConnection(connection) {
@@ -958,5 +991,5 @@ globalThis.ClusterActors = (() => {
     return node;
   }
 
-  return { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout };
+  return { roomsOf, watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout };
 })();

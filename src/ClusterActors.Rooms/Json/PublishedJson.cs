@@ -23,10 +23,14 @@ internal sealed class PublishedJson
         _writer = new ValueWriter(written, contracts, isExact: rooms.PublishJson is not null);
         _reader = new ValueReader(chosen, contracts);
         _encoder = chosen.Encoder;
+        Options = chosen;
 
         // Hubs have the relaxed encoder by default. Any other is the application's choice.
         _keepsEscapes = chosen.Encoder is { } encoder && encoder != JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
     }
+
+    /// <summary>The application's options that apply, without the fields and derived types that the writer adds.</summary>
+    public JsonSerializerOptions Options { get; }
 
     /// <summary>Returns a copy of options that shows each contract to a callback.</summary>
     public static JsonSerializerOptions Inspected(JsonSerializerOptions options, Action<JsonTypeInfo> inspect) => new(options)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.RoomHubs;
 using ClusterActors.SignalR.Kestrel;
 using Microsoft.AspNetCore.Connections.Abstractions;
 using Microsoft.AspNetCore.SignalR;
@@ -31,6 +32,7 @@ internal sealed class ConnectionCheck(bool hasRooms) : IHubFilter
             BindProtocol(context, connection);
         }
 
+        (context.Hub as RoomHub)?.Accept(IHubSession.Find(context.Context.Features)?.Connection?.Protocol.Name);
         return next(context);
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Reflection;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.RoomHubs;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -16,7 +17,11 @@ internal sealed class HubMeasurement : IHubFilter
     /// <param name="Meter">Counts its calls.</param>
     /// <param name="Wrap">Wraps its result if that is a stream.</param>
     /// <param name="IsStream">Whether it returns or receives a stream, so that its client decides how long it takes.</param>
-    private sealed record Method(HubMethodMeter Meter, Func<ObservedStream, object?, object>? Wrap, bool IsStream);
+    private sealed record Method(HubMethodMeter Meter, Func<ObservedStream, object?, object>? Wrap, bool IsStream)
+    {
+        /// <summary>For a method of <see cref="RoomHub"/>, the offers that it has served, by their names. Each is measured as a method.</summary>
+        public ConcurrentDictionary<string, Method>? Offers { get; init; }
+    }
 
     private static readonly MethodInfo Connected = typeof(Hub).GetMethod(nameof(Hub.OnConnectedAsync))!;
     private static readonly MethodInfo Disconnected = typeof(Hub).GetMethod(nameof(Hub.OnDisconnectedAsync))!;
@@ -30,6 +35,8 @@ internal sealed class HubMeasurement : IHubFilter
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {
         var method = Find(invocationContext.Hub, invocationContext.HubMethod, invocationContext.ServiceProvider);
+        if (method.Offers is not null)
+            method = FindOffer(method, invocationContext);
         return method.IsStream ? StreamAsync(method, invocationContext, next) : CallAsync(method.Meter, invocationContext, next);
     }
 
@@ -124,12 +131,22 @@ internal sealed class HubMeasurement : IHubFilter
         return _methods.TryGetValue(key, out var known) ? known : _methods[key] = Describe(hub.GetType(), method, services);
     }
 
+    // A client can send any name, so all that is not offered counts for the method itself.
+    private static Method FindOffer(Method method, HubInvocationContext call) =>
+        ((RoomHub)call.Hub).Find(call.HubMethod.Name, call.HubMethodArguments) is not { } offer ? method : method.Offers!.GetOrAdd(
+            offer.Name,
+            static (name, known) => known.Method with { Meter = MetricsOf(known.Services).MethodOf(known.Method.Meter.Hub, name, isHosted: true) },
+            (Method: method, Services: call.ServiceProvider));
+
     private static Method Describe(Type hub, MethodInfo method, IServiceProvider services)
     {
         var name = method.GetCustomAttribute<HubMethodNameAttribute>()?.Name ?? method.Name;
         var isHosted = !services.GetRequiredService<HubMap>().Endpoints.Any(endpoint => endpoint.HubType == hub);
         var wrap = ObservedStream.WrapperOf(method);
         var isStream = wrap is not null || method.GetParameters().Any(parameter => ObservedStream.IsStream(parameter.ParameterType));
-        return new Method(MetricsOf(services).MethodOf(TypeNames.Of(hub), name, isHosted), wrap, isStream);
+        return new Method(MetricsOf(services).MethodOf(TypeNames.Of(hub), name, isHosted), wrap, isStream)
+        {
+            Offers = method.DeclaringType == typeof(RoomHub) ? new(StringComparer.Ordinal) : null,
+        };
     }
 }

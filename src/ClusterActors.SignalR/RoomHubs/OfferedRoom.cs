@@ -1,0 +1,41 @@
+using System.Text.Json;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.RoomHubs;
+using ClusterActors.Rooms;
+
+namespace ClusterActors.SignalR.RoomHubs;
+
+/// <summary>What a hub offers of one room type. It changes only while the hub is mapped.</summary>
+/// <param name="Class">The room type.</param>
+/// <param name="Ids">Which of its rooms a page can name.</param>
+/// <param name="Get">Returns the room with an id.</param>
+internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IRoomRef> Get)
+{
+    public string Name => Class.Name;
+
+    public Dictionary<string, OfferedCall> Calls { get; } = new(StringComparer.Ordinal);
+
+    public OfferedView? View { get; set; }
+
+    public OfferedHistory? History { get; set; }
+
+    public bool IsEmpty => Calls.Count == 0 && View is null && History is null;
+}
+
+/// <summary>One thing that a page can do with a room.</summary>
+/// <param name="Name">Its name in metrics, traces and logs, such as <c>auction.Bid</c>.</param>
+/// <param name="Policy">The authorization policy, if there is one.</param>
+internal abstract record Offer(string Name, string? Policy);
+
+/// <summary>A call. <c>Run</c> takes the page's input and key, and returns the JSON of the reply. <c>Reply</c> is null if the call has none.</summary>
+internal sealed record OfferedCall(
+    string Name, string? Policy, AnnotatedType Input, AnnotatedType? Reply, Func<IRoomRef, JsonElement, PageCaller, string, Task<object?>> Run)
+    : Offer(Name, Policy);
+
+/// <summary>A view. <c>Viewer</c> is empty for a shared view, and null for the user's own.</summary>
+internal sealed record OfferedView(string Name, string? Policy, AnnotatedType Type, string? Viewer) : Offer(Name, Policy);
+
+/// <summary>A history. <c>Open</c> takes the number of the page's last entry.</summary>
+internal sealed record OfferedHistory(
+    string Name, string? Policy, AnnotatedType Entry, Func<IRoomRef, long, CancellationToken, IAsyncEnumerable<HistoryChange<JsonElement>>> Open)
+    : Offer(Name, Policy);

@@ -1,0 +1,122 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text.Json;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.SignalR.RoomHubs;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.RoomHubs;
+
+/// <summary>The hub of <see cref="RoomHubEndpoints.MapRoomHub"/>. Derive from it to add methods of your own to the same connection.</summary>
+/// <remarks>
+/// It accepts only the JSON protocol. As in any hub, SignalR runs the calls of one connection in order, so a slow room delays that page's
+/// calls to other rooms. Hub filters see the methods <c>ClusterActors.Call</c>, <c>ClusterActors.Watch</c> and <c>ClusterActors.Follow</c>.
+/// </remarks>
+public class RoomHub : Hub
+{
+    private RoomOffers Offers => Context.Features.Get<RoomOffers>()!;
+
+    /// <summary>Serves the function <c>call</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Call")]
+    public async Task<object?> CallRoomAsync([FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key)
+    {
+        var offered = RoomOf(type);
+        var call = offered.Calls.GetValueOrDefault(name ?? "") ?? throw NotOffered($"the call {Wording.Quote(name ?? "")} of the room {type}");
+        try
+        {
+            var (room, caller) = await AdmitAsync(services, offered, id, call).ConfigureAwait(false);
+            return await call.Run(room, input, caller, key).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is not (RoomException or HubException or OperationCanceledException) && ClientRefusal.Of(failure) is null)
+        {
+            // SignalR logs only the name of this method. A room's own exception names its call.
+            throw new InvalidOperationException($"The offered call {call.Name} has failed: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Serves the function <c>watch</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Watch")]
+    public async Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation)
+    {
+        var offered = RoomOf(type);
+        var view = offered.View ?? throw NotOffered($"the view of the room {type}");
+        var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
+        return room.WatchChangesAsync(view.Viewer, cancellation);
+    }
+
+    /// <summary>Serves the function <c>follow</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Follow")]
+    public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> FollowRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation)
+    {
+        var offered = RoomOf(type);
+        var history = offered.History ?? throw NotOffered($"the history of the room {type}");
+        var (room, _) = await AdmitAsync(services, offered, id, history).ConfigureAwait(false);
+        return history.Open(room, after, cancellation);
+    }
+
+    internal static RoomException Refusal(string reason, string code) => new(RoomError.Refused, reason) { Code = code };
+
+    /// <summary>Checks a new connection, and gives it the offers of its endpoint. The request may end before the connection does.</summary>
+    internal void Accept(string? protocol)
+    {
+        Context.Features.Set(Context.GetHttpContext()?.GetEndpoint()?.Metadata.GetMetadata<RoomOffers>()
+            ?? throw new InvalidOperationException($"The hub {GetType().Name} has no offers. Map it with app.MapRoomHub<{GetType().Name}>."));
+        if (protocol is not (null or "json"))
+            throw new HubException($"This hub supports only the JSON protocol, and the client uses {protocol}. Remove withHubProtocol from the client.");
+    }
+
+    /// <summary>Returns the offer that an invocation of this class's methods asks for; <see langword="null"/> if there is none.</summary>
+    internal Offer? Find(string method, IReadOnlyList<object?> arguments)
+    {
+        var room = Offers.Rooms.GetValueOrDefault(arguments[1] as string ?? "");
+        return method switch
+        {
+            nameof(WatchRoomAsync) => room?.View,
+            nameof(FollowRoomAsync) => room?.History,
+            _ => room?.Calls.GetValueOrDefault(arguments[3] as string ?? ""),
+        };
+    }
+
+    private static RoomException NotOffered(string subject) => Refusal($"The server does not offer {subject}.", "not-offered");
+
+    private OfferedRoom RoomOf(string? type) => Offers.Rooms.GetValueOrDefault(type ?? "") ?? throw NotOffered($"the room {Wording.Quote(type ?? "")}");
+
+    /// <summary>Returns the room if the user may use the offer on it. It starts no room.</summary>
+    private async ValueTask<(IRoomRef Room, PageCaller Caller)> AdmitAsync(IServiceProvider services, OfferedRoom offered, string? id, Offer offer)
+    {
+        if (Activity.Current is { Source.Name: "Microsoft.AspNetCore.SignalR.Server" } span)
+            span.SetTag("rpc.method", offer.Name).DisplayName = $"{GetType().FullName}/{offer.Name}";
+
+        var room = offered.Get(offered.Ids == RoomIds.Own ? OwnId(id) : id!).As(Context.UserIdentifier);
+        var caller = new PageCaller(Context.UserIdentifier, Context.User!, room.Id);
+
+        // The policy comes first, so that a user who does not meet it cannot find out which rooms exist.
+        if (offer.Policy is { } policy
+            && !(await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(caller.Principal, caller, policy).ConfigureAwait(false)).Succeeded)
+        {
+            throw Refusal("You are not allowed to do this.", "forbidden");
+        }
+
+        var isKnown = offered.Ids == RoomIds.Existing
+            ? await room.ExistsAsync(Context.ConnectionAborted).ConfigureAwait(false)
+            : offered.Ids.Listed?.Contains(room.Id) ?? true;
+        return isKnown ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
+    }
+
+    private string OwnId(string? id)
+    {
+        var user = Context.UserIdentifier ?? throw Refusal("This room needs a signed-in user with a user identifier.", "forbidden");
+        return id is null || id == user ? user : throw Refusal("You can use only your own room.", "forbidden");
+    }
+}

@@ -1,0 +1,89 @@
+using System.Diagnostics.CodeAnalysis;
+using ClusterActors.SignalR.RoomHubs;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http.Connections;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ClusterActors.RoomHubs;
+
+/// <summary>Extension methods that let pages use rooms without a hub class.</summary>
+public static class RoomHubEndpoints
+{
+    /// <summary>Maps a hub through which pages call, watch and follow the rooms that you offer. A page uses it with <c>roomsOf</c>.</summary>
+    /// <remarks>
+    /// Only signed-in users can connect, unless you add <c>AllowAnonymous()</c>. As with <c>RequireAuthorization()</c>, the default policy
+    /// applies instead of the fallback policy. A room's caller is always the connection's <c>UserIdentifier</c>.
+    /// </remarks>
+    /// <param name="endpoints">The application, or a route group.</param>
+    /// <param name="pattern">The path of the hub.</param>
+    /// <param name="offer">Lists all that a page can reach.</param>
+    /// <param name="typesFile">
+    /// The file for the TypeScript types of the offers, relative to the content root. It is written in the Development environment, if it differs.
+    /// </param>
+    /// <param name="configureOptions">Sets the options of the connections, as for <c>MapHub</c>.</param>
+    /// <exception cref="InvalidOperationException">An offer is invalid, or <c>AddSignalR().AddClusterActors()</c> has not been called.</exception>
+    public static HubEndpointConventionBuilder MapRoomHub(
+        this IEndpointRouteBuilder endpoints,
+        [StringSyntax("Route")] string pattern,
+        Action<RoomOffers> offer,
+        string? typesFile = null,
+        Action<HttpConnectionDispatcherOptions>? configureOptions = null) =>
+        endpoints.MapRoomHub<RoomHub>(pattern, offer, typesFile, configureOptions);
+
+    /// <summary>Maps a hub that offers rooms to pages, and has methods of its own on the same connection.</summary>
+    /// <typeparam name="THub">Your hub.</typeparam>
+    /// <inheritdoc cref="MapRoomHub"/>
+    public static HubEndpointConventionBuilder MapRoomHub<THub>(
+        this IEndpointRouteBuilder endpoints,
+        [StringSyntax("Route")] string pattern,
+        Action<RoomOffers> offer,
+        string? typesFile = null,
+        Action<HttpConnectionDispatcherOptions>? configureOptions = null)
+        where THub : RoomHub
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        ArgumentNullException.ThrowIfNull(offer);
+        var services = endpoints.ServiceProvider;
+        var offers = new RoomOffers(services);
+        offer(offers);
+        offers.CheckComplete();
+        if (typesFile is not null && services.GetRequiredService<IHostEnvironment>() is var host && host.IsDevelopment())
+            WriteTypes(Path.GetFullPath(typesFile, host.ContentRootPath), offers.ToTypeScript(), services.GetRequiredService<ILogger<RoomHub>>());
+        return endpoints.MapHub<THub>(pattern, configureOptions).WithMetadata(offers).RequireAuthorization();
+    }
+
+    private static void WriteTypes(string path, string types, ILogger log)
+    {
+        try
+        {
+            // Git may have changed the line endings.
+            var existing = File.Exists(path) ? File.ReadAllText(path).ReplaceLineEndings("\n") : "";
+            if (existing == types)
+                return;
+            if (existing.Length > 0 && !existing.Contains(TypeScriptPrinter.Header, StringComparison.Ordinal))
+                throw new InvalidOperationException($"MapRoomHub has not generated the file {path}, and does not replace it. Pass another typesFile.");
+
+            // Several instances can start together, and none may see half a file.
+            var draft = $"{path}.{Guid.NewGuid():N}.tmp";
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            try
+            {
+                File.WriteAllText(draft, types);
+                File.Move(draft, path, overwrite: true);
+            }
+            finally
+            {
+                File.Delete(draft);
+            }
+
+            log.LogInformation("Wrote the types of the offered rooms to {Path}", path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.LogWarning("Cannot write the types of the offered rooms to {Path}, so that file may be out of date: {Reason}", path, failure.Message);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using ClusterActors.Rooms;
+using ClusterActors.SignalR.RoomHubs;
+
+namespace ClusterActors.RoomHubs;
+
+/// <summary>Lists what a page can do with the rooms of one type. The room's <see cref="IRoomAccess"/> applies as well.</summary>
+public sealed class RoomOffer
+{
+    private readonly RoomOffers _offers;
+    private readonly OfferedRoom _room;
+
+    internal RoomOffer(RoomOffers offers, OfferedRoom room) => (_offers, _room) = (offers, room);
+
+    private PageJson Json => _offers.Json;
+
+    /// <summary>Lets a page make a call, and set all of its members. The call takes effect once, however often the page retries it.</summary>
+    /// <remarks>
+    /// An <see cref="IRoomQuery{TReply}"/> is retried without a key, so it stores nothing. It needs <see cref="RoomAccess.Call"/> like any call.
+    /// <para>
+    /// A page must send each member that is neither nullable nor a constructor parameter with a default value. Unknown members, a null
+    /// that the type does not allow, NaN and undefined values of enums are refused with the code <c>invalid-argument</c>.
+    /// </para>
+    /// </remarks>
+    /// <typeparam name="TCall">The call. The page uses the name of this type, or the one in its <see cref="RoomCallAttribute"/>.</typeparam>
+    /// <param name="policy">An authorization policy that the user must meet. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <exception cref="InvalidOperationException">The room does not handle the call, the call is offered already, or the policy is unknown.</exception>
+    public RoomOffer Call<TCall>(string? policy = null)
+        where TCall : notnull
+    {
+        Call((TCall call, PageCaller _) => call, policy);
+
+        // A derived call can have a handler of its own.
+        return Json.Input.Options.GetTypeInfo(typeof(TCall)).PolymorphismOptions is null
+            ? this
+            : throw Mistake($"the call {typeof(TCall).Name}", "Its [JsonDerivedType] would let a page make other calls. Offer each of those instead.");
+    }
+
+    /// <summary>Lets a page make a call that a function creates, so that the server sets some of its members.</summary>
+    /// <typeparam name="TInput">What the page sends.</typeparam>
+    /// <typeparam name="TCall">The call. The page uses the name of this type, or the one in its <see cref="RoomCallAttribute"/>.</typeparam>
+    /// <param name="create">
+    /// Creates the call. It must return the same call for a retry, so do not read a clock or a random number. To refuse the input, throw a
+    /// <see cref="RoomException"/> with <see cref="RoomError.Refused"/>.
+    /// </param>
+    /// <param name="policy">An authorization policy that the user must meet. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <inheritdoc cref="Call{TCall}" path="/remarks|/exception"/>
+    public RoomOffer Call<TInput, TCall>(Func<TInput, PageCaller, TCall> create, string? policy = null)
+        where TInput : notnull
+        where TCall : notnull
+    {
+        ArgumentNullException.ThrowIfNull(create);
+        var subject = $"the call {typeof(TCall).Name}";
+        var (name, handler) = _room.Class.Calls.FirstOrDefault(each => each.Value.Call == typeof(TCall));
+        if (handler is null)
+            throw Mistake(subject, "The room has no public method Handle that takes this call and returns its reply.");
+        Check(subject, isOffered: _room.Calls.ContainsKey(name), policy);
+        if (Json.WhyUnreadable(typeof(TInput)) is { } problem)
+            throw Mistake(subject, $"{typeof(TInput).Name} cannot be read from JSON. {problem}");
+
+        var input = AnnotatedType.Of(typeof(TInput), mayBeNull: false);
+        var send = handler.Reply is null ? SendAsync : typeof(RoomOffer).GetMethod(nameof(AskAsync), BindingFlags.NonPublic | BindingFlags.Instance)!
+            .MakeGenericMethod(handler.Reply).CreateDelegate<Func<IRoomRef, object, string, Task<object?>>>(this);
+        _room.Calls[name] = new OfferedCall(
+            $"{_room.Name}.{name}",
+            policy,
+            input,
+            handler.Reply is null ? null : ResultOf(handler.Method, handler.Reply),
+            (room, json, caller, key) => send(room, create(Json.Read<TInput>(json, input), caller), key));
+        return this;
+    }
+
+    /// <summary>Lets a page watch the room's <see cref="IRoomView{TView}"/>.</summary>
+    /// <param name="policy">An authorization policy that the user must meet when the watch begins. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <param name="shared">Whether all users get one view, which the room computes once, for an empty viewer. By default the viewer is the user.</param>
+    /// <exception cref="InvalidOperationException">The room has no view, the view is offered already, or the policy is unknown.</exception>
+    public RoomOffer View(string? policy = null, bool shared = false)
+    {
+        var view = _room.Class.View ?? throw Mistake("the view", "The room has none. Implement IRoomView<T> in it.");
+        Check("the view", isOffered: _room.View is not null, policy);
+        var method = typeof(IRoomView<>).MakeGenericType(view).GetMethod(nameof(IRoomView<>.View))!;
+        _room.View = new OfferedView($"{_room.Name}.watch", policy, ResultOf(method, view), Viewer: shared ? "" : null);
+        return this;
+    }
+
+    /// <summary>Lets a page follow the room's history, including the entries that are replaced or erased.</summary>
+    /// <typeparam name="TEntry">The type of the entries. For several kinds of entries, name their abstract base class.</typeparam>
+    /// <param name="policy">An authorization policy that the user must meet when the stream begins. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <exception cref="InvalidOperationException">The history is offered already, or the policy is unknown.</exception>
+    public RoomOffer History<TEntry>(string? policy = null)
+        where TEntry : notnull
+    {
+        Check("the history", isOffered: _room.History is not null, policy);
+        _room.History = new OfferedHistory(
+            $"{_room.Name}.follow",
+            policy,
+            AnnotatedType.Of(typeof(TEntry), mayBeNull: true) with { IsNullable = false },
+            (room, after, cancellation) => WriteAsync(room.WatchHistoryChangesAsync<TEntry>(after, cancellation), cancellation));
+        return this;
+    }
+
+    private static async Task<object?> SendAsync(IRoomRef room, object call, string key)
+    {
+        await room.CallOnceAsync((IRoomCall)call, key).ConfigureAwait(false);
+        return null;
+    }
+
+    private async Task<object?> AskAsync<TReply>(IRoomRef room, object call, string key)
+    {
+        var reply = call is IRoomQuery<TReply> query ? room.CallAsync(query) : room.CallOnceAsync((IRoomCall<TReply>)call, key);
+        return Json.Write(await reply.ConfigureAwait(false));
+    }
+
+    private async IAsyncEnumerable<HistoryChange<JsonElement>> WriteAsync<TEntry>(
+        IAsyncEnumerable<HistoryChange<TEntry>> changes, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var change in changes.WithCancellation(cancellation).ConfigureAwait(false))
+        {
+            var value = change.Kind == HistoryChangeKind.Erased ? default : Json.Write(change.Value);
+            yield return new(change.Number, change.Kind, value) { HistoryId = change.HistoryId, RoomTag = change.RoomTag };
+        }
+    }
+
+    /// <summary>Returns the result of a room's method, without its task. Only the method in the class tells where it can be null.</summary>
+    private AnnotatedType ResultOf(MethodInfo method, Type result)
+    {
+        if (method.DeclaringType is { IsInterface: true } contract)
+            method = _room.Class.Type.GetInterfaceMap(contract).TargetMethods.Single();
+        var returned = AnnotatedType.Of(method);
+        return returned.Type == result ? returned : returned.Arguments[0];
+    }
+
+    private void Check(string subject, bool isOffered, string? policy)
+    {
+        if (isOffered)
+            throw Mistake(subject, "It is offered already.");
+        if (policy is not null && _offers.LacksPolicy(policy))
+            throw Mistake(subject, $"There is no policy \"{policy}\". Add it with builder.Services.AddAuthorizationBuilder().AddPolicy.");
+    }
+
+    private InvalidOperationException Mistake(string subject, string problem) => new($"Cannot offer {subject} of the room {_room.Class.Type.Name}. {problem}");
+}
