@@ -65,6 +65,8 @@
       items:
         - name: Rooms
           href: develop/rooms.md
+        - name: Call rooms from a page
+          href: develop/room-hub.md
         - name: Designing rooms
           href: develop/designing-rooms.md
         - name: Calls that take effect once

@@ -18,10 +18,10 @@ public static class Roles
 /// <param name="Draft">The answer so far; empty between answers.</param>
 public sealed record ChatView(string? Model, string Draft);
 
-/// <summary>Asks a question. The hub sends it.</summary>
+/// <summary>Asks a question. The page sends it.</summary>
 public sealed record Ask(string Text) : IRoomCall;
 
-/// <summary>Erases a line, so that neither the page nor the model sees it again. The hub sends it.</summary>
+/// <summary>Erases a line, so that neither the page nor the model sees it again. The page sends it.</summary>
 public sealed record Erase(long Number) : IRoomCall;
 
 /// <summary>Shows the whole answer so far. The job sends it after each part.</summary>

@@ -1,5 +1,6 @@
 using System.ClientModel;
 using ClusterActors;
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.AI;
 using OpenAI;
@@ -17,7 +18,8 @@ if (builder.Configuration.GetConnectionString("Fleet") is { } database)
 var app = builder.Build();
 app.UseFileServer();
 app.MapClusterActorsScripts();
-app.MapHub<ChatHub>("/chat");
+app.MapRoomHub("/chat", offer => offer.Room<ChatRoom>(RoomIds.Any).Call<Ask>().Call<Erase>().View().History<Line>(), typesFile: "rooms.d.ts")
+    .AllowAnonymous();
 app.Run();
 
 static IChatClient CreateModel(IConfiguration settings)

@@ -42,11 +42,11 @@ public sealed class AiChatSpecs
         await using var client = await HubClient.ConnectAsync(app.Server, "/chat");
         using var limit = new CancellationTokenSource(Eventually.Limit);
 
-        await client.CallAsync("Ask", "first", "Hi", "a key");
+        await client.CallAsync("ClusterActors.Call", "ai-chat", "first", "Ask", new Ask("Hi"), "a key");
 
-        var lines = await client.Connection.FollowAsync<Line>("Lines", ["first"]).Take(2).ToListAsync(limit.Token);
+        var lines = await client.Connection.FollowAsync<Line>("ClusterActors.Follow", ["ai-chat", "first"]).Take(2).ToListAsync(limit.Token);
         Assert.Equal([new(1, new("user", "Hi")), new(2, new("assistant", "Hello"))], lines);
-        Assert.Equal("", (await client.Connection.WatchAsync<ChatView>("Watch", ["first"]).FirstAsync(limit.Token)).Model);
+        Assert.Equal("", (await client.Connection.WatchAsync<ChatView>("ClusterActors.Watch", ["ai-chat", "first"]).FirstAsync(limit.Token)).Model);
     }
 
     [Fact]

@@ -46,7 +46,7 @@ async function retry(action) {
 
 // Returns a function that bids through the hub of an instance, and resolves to the error of the call, if any.
 async function connect(n) {
-  const socket = new WebSocket(`ws://127.0.0.1:${ports[n]}/hubs/auction`), calls = new Map();
+  const socket = new WebSocket(`ws://127.0.0.1:${ports[n]}/rooms`), calls = new Map();
   const send = message => socket.send(`${JSON.stringify(message)}\x1e`);
   const page = crypto.randomUUID();
   let id = 0;
@@ -59,7 +59,7 @@ async function connect(n) {
   socket.onmessage = ({ data }) => data.split("\x1e").slice(0, -1).map(JSON.parse).forEach(reply => calls.get(reply.invocationId)?.(reply.error));
   return (lot, amount, bidder = "Ann") => new Promise(resolve => {
     calls.set(`${++id}`, resolve);
-    send({ type: 1, invocationId: `${id}`, target: "Bid", arguments: [lot, { bidder, amount }, `command(${page},${id},${id})`] });
+    send({ type: 1, invocationId: `${id}`, target: "ClusterActors.Call", arguments: ["auction", lot, "Bid", { bidder, amount }, `command(${page},${id},${id})`] });
   });
 }
 

@@ -1,4 +1,4 @@
-const { command, watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { roomsOf, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const [model, status, lines, draft, notice] = ["model", "status", "lines", "draft", "notice"].map(id => document.getElementById(id));
 const form = document.querySelector("form");
 
@@ -8,9 +8,12 @@ const id = location.hash.slice(1);
 addEventListener("hashchange", () => location.reload());
 
 const connection = new signalR.HubConnectionBuilder().withUrl("chat", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
+/** @type {import("../rooms.js").RoomClient} */
+const rooms = roomsOf(connection);
+const chat = rooms.get("ai-chat", id);
 let newestDraft = "";
 
-watch(connection, "Watch", [id], view => {
+chat.watch(view => {
   model.textContent = view.model || "Scripted answers, not a real model";
 
   // The view and the history arrive separately. The last draft stays until its line replaces it.
@@ -18,7 +21,7 @@ watch(connection, "Watch", [id], view => {
   if (newestDraft) draft.textContent = newestDraft;
 });
 
-follow(connection, "Lines", [id], showLine, {
+chat.follow(showLine, {
   onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove(),
   onTrimmed: () => lines.replaceChildren(),
 });
@@ -26,7 +29,7 @@ follow(connection, "Lines", [id], showLine, {
 function showLine({ role, text }, number) {
   const line = Object.assign(document.createElement("p"), { className: role, textContent: text });
   const erase = Object.assign(document.createElement("button"), { ariaLabel: "Erase this line" });
-  erase.onclick = () => connection.invoke("Erase", id, number).catch(error => notice.textContent = error.message);
+  erase.onclick = () => chat.call("Erase", { number }).catch(error => notice.textContent = error.message);
   line.dataset.number = number;
   line.append(erase);
   lines.append(line);
@@ -41,7 +44,7 @@ form.onsubmit = async event => {
   form.question.value = notice.textContent = "";
   document.querySelector("main").scrollTop = 0;
   try {
-    await command(connection, "Ask", [id, text.trim()]);
+    await chat.call("Ask", { text: text.trim() });
   } catch (error) {
     notice.textContent = error.message;
     form.question.value ||= text;

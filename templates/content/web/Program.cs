@@ -1,4 +1,5 @@
 using ClusterActors;
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 
 var builder = WebApplication.CreateBuilder(args);
@@ -9,5 +10,8 @@ var app = builder.Build();
 app.UseRoomRefusals();
 app.UseFileServer();
 app.MapClusterActorsScripts();
-app.MapHub<AuctionHub>("/hubs/auction");
+
+// Any visitor can start any number of lots. Before you publish this, add a login and choose a stricter RoomIds.
+app.MapRoomHub("/rooms", offer => offer.Room<AuctionRoom>(RoomIds.Any).Call<Bid>().View(), typesFile: "rooms.d.ts")
+    .AllowAnonymous();
 app.Run();

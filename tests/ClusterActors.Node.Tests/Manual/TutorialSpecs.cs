@@ -5,11 +5,9 @@ namespace ClusterActors.Node.Tests.Manual;
 /// <summary>Compares the code that the first pages show with the main template. The tests of the packages run the tutorial.</summary>
 public sealed class TutorialSpecs
 {
-    [Theory]
-    [InlineData("AuctionRoom.cs")]
-    [InlineData("AuctionHub.cs")]
-    public void The_tutorial_shows_the_files_that_the_template_creates(string file) => Assert.Contains(
-        File.ReadAllText(Path.Combine(Repository.Root, "templates/content/web", file)).ReplaceLineEndings("\n").Trim(),
+    [Fact]
+    public void The_tutorial_shows_the_room_that_the_template_creates() => Assert.Contains(
+        File.ReadAllText(Path.Combine(Repository.Root, "templates/content/web/AuctionRoom.cs")).ReplaceLineEndings("\n").Trim(),
         ManualPage.At("docs/start/tutorial.md").Examples("csharp").Select(example => example.Code));
 
     [Theory]

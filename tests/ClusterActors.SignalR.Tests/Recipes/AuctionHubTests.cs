@@ -5,14 +5,14 @@ using Microsoft.AspNetCore.SignalR.Client;
 
 namespace Shop.Tests;
 
-public sealed class ShopApp : WebApplicationFactory<AuctionHub>
+public sealed class ShopApp : WebApplicationFactory<AuctionRoom>
 {
     public ShopApp() => UseKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port: 0));
 
     public async Task<HubConnection> ConnectAsync()
     {
         StartServer();
-        var connection = new HubConnectionBuilder().WithUrl(new Uri(ClientOptions.BaseAddress, "hubs/auction")).Build();
+        var connection = new HubConnectionBuilder().WithUrl(new Uri(ClientOptions.BaseAddress, "rooms")).Build();
         await connection.StartAsync();
         return connection;
     }
@@ -26,12 +26,14 @@ public sealed class AuctionHubTests(ShopApp app) : IClassFixture<ShopApp>
         await using var ann = await app.ConnectAsync();
         await using var bo = await app.ConnectAsync();
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var seen = bo.WatchAsync<Auction>("Watch", ["lamp"]).FirstAsync(lot => lot.Price > 0, timeout.Token);
+        var seen = bo.WatchAsync<Auction>("ClusterActors.Watch", ["auction", "lamp"])
+            .FirstAsync(lot => lot.Price > 0, timeout.Token);
 
-        await ann.CommandAsync("Bid", ["lamp", new Bid("Ann", 120)]);
+        await ann.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new Bid("Ann", 120)]);
 
         Assert.Equal(new Auction(120, "Ann"), await seen);
-        var refusal = await Assert.ThrowsAsync<CommandException>(() => bo.CommandAsync("Bid", ["lamp", new Bid("Bo", 90)]));
+        var refusal = await Assert.ThrowsAsync<CommandException>(() =>
+            bo.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new Bid("Bo", 90)]));
         Assert.Contains("Bid more than 120.", refusal.Message);
     }
 }

@@ -43,8 +43,8 @@ public sealed class TestingRecipeSpecs
     [Fact]
     public async Task A_client_reaches_the_server_in_memory_through_its_WebSocket()
     {
-        await using var factory = new WebApplicationFactory<global::AuctionHub>();
-        var connection = new HubConnectionBuilder().WithUrl("http://localhost/hubs/auction", options =>
+        await using var factory = new WebApplicationFactory<global::AuctionRoom>();
+        var connection = new HubConnectionBuilder().WithUrl("http://localhost/rooms", options =>
         {
             options.HttpMessageHandlerFactory = _ => factory.Server.CreateHandler();
             options.WebSocketFactory = (context, cancel) => new(factory.Server.CreateWebSocketClient().ConnectAsync(context.Uri, cancel));
@@ -52,10 +52,20 @@ public sealed class TestingRecipeSpecs
         await using (connection)
         {
             await connection.StartAsync();
-            await connection.CommandAsync("Bid", ["lamp", new global::Bid("Ann", 120)]);
+            await connection.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new global::Bid("Ann", 120)]);
 
-            Assert.Equal(120, (await connection.WatchAsync<global::Auction>("Watch", ["lamp"]).FirstAsync()).Price);
+            Assert.Equal(120, (await connection.WatchAsync<global::Auction>("ClusterActors.Watch", ["auction", "lamp"]).FirstAsync()).Price);
         }
+    }
+
+    [Fact]
+    public async Task The_template_has_the_types_that_its_start_writes()
+    {
+        await using var factory = new WebApplicationFactory<global::AuctionRoom>();
+
+        var written = Path.Combine(factory.Services.GetRequiredService<IWebHostEnvironment>().ContentRootPath, "rooms.d.ts");
+
+        Assert.Equal(Read(written), Read("templates/content/web/rooms.d.ts"));
     }
 
     private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root, path)).ReplaceLineEndings("\n");
