@@ -153,6 +153,8 @@ internal sealed record EndState
     /// <summary>Nothing has arrived within the idle limit.</summary>
     public EndStep OnSilent(TimeSpan? pongTimeout) => Liveness switch
     {
+        // These phases have a deadline of their own, which the wait for a pong would replace.
+        _ when Phase is EndPhase.DrainingWithLimit or EndPhase.Gone or EndPhase.Seeking or EndPhase.GracePerCall => Do(),
         Liveness.Active => In(Liveness.Pinged).Wait(pongTimeout, EndEffect.Ping),
         Liveness.Probed => In(Liveness.ProbePinged).Wait(IdleConnectionProbe.ProbeTimeout, EndEffect.Ping),
         _ => Do(),

@@ -43,6 +43,23 @@ public sealed class EndStateSpecs
     }
 
     [Fact]
+    public void Silence_never_replaces_a_deadline_that_limits_the_end_of_a_connection()
+    {
+        var ending = Reachable.Select(model => model.State)
+            .Where(state => state.Phase is not (EndPhase.Opening or EndPhase.Open or EndPhase.Draining or EndPhase.Cancelled));
+
+        Assert.Empty(ending.Where(state => state.OnSilent(Time).Deadline is not null).Select(state => state.Phase).Distinct());
+    }
+
+    [Fact]
+    public void A_close_without_a_limit_still_pings_a_silent_peer()
+    {
+        var step = Open.OnCloseRequest(new(CloseCode.GoingAway, "leaving")).Next.OnSilent(Time);
+
+        Assert.Equal((DeadlineReason.Pong, Time), (step.Next.Deadline, step.Deadline));
+    }
+
+    [Fact]
     public void A_failed_send_never_ends_a_connection_whose_close_frame_has_been_read() =>
         Assert.DoesNotContain(Reachable, model => model.State is { HasPeerClosed: true, OutlivesOutput: false });
 
