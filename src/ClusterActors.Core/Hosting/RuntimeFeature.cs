@@ -58,6 +58,11 @@ internal sealed class RuntimeFeature : INodeFeature
         var (system, settings, loops) = (node.System, node.Settings, node.Loops);
         LogThrottle.Install(system, node.Time);
         DescriptorLimit.Check(settings, system.Log);
+        node.Live.Changed += (before, next) =>
+        {
+            if (next.Worker.MaxClientCount != before.Worker.MaxClientCount)
+                DescriptorLimit.Check(next, system.Log);
+        };
         if (settings.AddressWarning is { } warning)
             system.Log.Warning("{Warning}", warning);
         if (MemoryLimit.IsSmall)

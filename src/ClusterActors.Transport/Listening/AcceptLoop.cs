@@ -190,7 +190,8 @@ public static class AcceptEvents
 /// </summary>
 internal static partial class DescriptorReserve
 {
-    private const int Reserve = 64;
+    // Each assembly takes two, and the first scrape of the metrics alone loads about thirty.
+    private const int Reserve = 128;
     private const int ReserveDivisor = 8;
 
     // RLIMIT_NOFILE on Linux. On other systems the limit is noticed only when it is hit.

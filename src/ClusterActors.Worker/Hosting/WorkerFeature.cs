@@ -67,7 +67,7 @@ internal sealed class WorkerFeature : INodeFeature
     private static void CreateHost(NodeContext node)
     {
         var (system, settings, loops, time) = (node.System, node.Settings, node.Loops, node.Time);
-        var clients = new ConnectionLimit(settings.Worker.MaxClientCount)
+        var clients = new ConnectionLimit(DescriptorLimit.ClientSlots(settings))
         {
             IdleProbe = new IdleConnectionProbe(loops, time),
             NewConnections = ToNewcomers(settings.Worker.Limits, loops, time),
@@ -75,7 +75,7 @@ internal sealed class WorkerFeature : INodeFeature
         node.Live.Changed += (_, next) =>
         {
             var limits = next.Worker.Limits;
-            clients.Limit = next.Worker.MaxClientCount;
+            clients.Limit = DescriptorLimit.ClientSlots(next);
             clients.NewConnections ??= ToNewcomers(limits, loops, time);
             clients.NewConnections?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
             loops.TellConnections(new FramedActor.SettingsChanged());

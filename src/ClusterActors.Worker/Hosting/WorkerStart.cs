@@ -14,6 +14,7 @@ using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Push;
+using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Clients.Dispatch;
@@ -186,7 +187,7 @@ internal sealed class WorkerStart
             [.. Settings.Ports],
             ports,
             WorkerFeature.ToLimits(Settings.Worker),
-            () => clients.Limit,
+            Capacity,
             () => clients.Taken,
             () => _node.Loops.TellConnections(new ClientActor.ThreadsWithdrawn()),
             backup)
@@ -197,6 +198,9 @@ internal sealed class WorkerStart
         };
         var props = WorkerActor.Props(options, _threads, _node.Startup).WithDispatcher(SleepingDispatcher.Name);
         return _node.Register<WorkerContracts.IWorker>(_node.StartActor<WorkerActor>(props, "worker"));
+
+        // The ports stop accepting when only the reserve of descriptors is left, so the worker is full whatever has taken the others.
+        int Capacity() => DescriptorReserve.IsNext() ? Math.Min(clients.Limit, clients.Taken) : clients.Limit;
     }
 }
 
