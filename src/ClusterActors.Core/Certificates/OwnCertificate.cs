@@ -23,7 +23,11 @@ internal static class OwnCertificate
     }
 
     /// <summary>Creates a TLS context with a self-signed certificate for a key.</summary>
-    public static SslStreamCertificateContext Of(ECDsa key) => SslStreamCertificateContext.Create(Certify(key), additionalCertificates: null, offline: true);
+    public static SslStreamCertificateContext Of(ECDsa key)
+    {
+        HomeDirectory.Ensure();
+        return SslStreamCertificateContext.Create(Certify(key), additionalCertificates: null, offline: true);
+    }
 
     public static X509Certificate2 Certify(ECDsa key) =>
         ForTls(new CertificateRequest("CN=cluster-actors", key, HashAlgorithmName.SHA256).CreateSelfSigned(NotBefore, NotAfter));

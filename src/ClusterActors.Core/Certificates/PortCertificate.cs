@@ -51,6 +51,7 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
 
     private static PortCertificate Assemble(PortTlsSettings settings, CertificateBytes bytes)
     {
+        HomeDirectory.Ensure();
         var password = bytes.Password is null ? null : EncodedText.Read(bytes.Password).TrimEnd('\n');
         var file = CertificateException.Of(TlsSetting.Certificate, () => CertificateFile.Read(bytes.Certificate, password));
         var keys = bytes.Key is null ? file : CertificateException.Of(TlsSetting.Key, () => CertificateFile.Read(bytes.Key, password));
