@@ -41,6 +41,9 @@ internal sealed class LocalStoreFeature(OriginStores stores) : INodeFeature
             case StartStage.Prepare:
                 stores.Own.Refuse(DataRefusal.Unavailable("this node has no store; it needs a worker whose handler returns true from UsesData"));
                 break;
+            case StartStage.Files when node.Handler is { UsesData: true }:
+                BackupActor.CheckAccess(NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, ""), isStandalone: !node.Settings.ClustersSwitch);
+                break;
             case StartStage.Stores when node.Handler is { UsesData: true }:
                 StartStores(node);
                 break;

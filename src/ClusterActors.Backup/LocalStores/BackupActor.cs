@@ -5,6 +5,7 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Backup;
@@ -39,6 +40,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
 
     private sealed record RefreshPeers : INoSerializationVerificationNeeded;
 
+    private const string OwnFolder = "origin";
     private const string AdoptedFolder = "adopted";
     private const string ReplicasFolder = "copies";
     private const string Failed = "the local store has failed; see the log";
@@ -73,6 +75,19 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
     public static Props Props(StoreOptions options) => Akka.Actor.Props.Create(() => new BackupActor(options));
+
+    /// <summary>Checks that the process may read the stores that this actor opens when it starts.</summary>
+    /// <exception cref="StartupException">It may not.</exception>
+    public static void CheckAccess(string directory, bool isStandalone)
+    {
+        DirectoryPlace.CheckAccess(Path.Combine(directory, OwnFolder));
+        string[] folders = isStandalone ? [] : [AdoptedFolder, ReplicasFolder];
+        foreach (var store in folders.SelectMany(folder => NodeFolderAccess.CheckDirectory(Path.Combine(directory, folder))))
+        {
+            if (NodeFolder.IsNode(NodeFolder.NodeOf(Path.GetFileName(store))))
+                DirectoryPlace.CheckAccess(store);
+        }
+    }
 
     // A failed primary may have acknowledged writes that it lacks. A replica acknowledges only what is on its disk, and
     // reopens when its primary reconnects.
@@ -227,7 +242,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
         Become(Running);
         if (DiskWatchdogOptions.Of(_options) is { } watchdog)
             _watchdog = Context.StartVital(DiskWatchdogActor.Props(watchdog), "watchdog");
-        StartPrimary(_options.Node, "origin", _options.Stores.Own, _options.Startup);
+        StartPrimary(_options.Node, OwnFolder, _options.Stores.Own, _options.Startup);
         if (_options.Rules.IsStandalone)
             return;
         _known = _known.With([.. _file.Load()], isSettled: false, TimeSpan.Zero, Now);

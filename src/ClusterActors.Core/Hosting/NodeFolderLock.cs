@@ -57,7 +57,8 @@ internal sealed partial class NodeFolderLock : IDisposable
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             file?.Dispose();
-            return failure.HResult is LinuxWouldBlock or MacWouldBlock or WindowsSharingViolation ? null : throw Unusable(directory, node, failure.Message);
+            var reason = failure is UnauthorizedAccessException ? $"{failure.Message} {FileObstacle.Advice}" : failure.Message;
+            return failure.HResult is LinuxWouldBlock or MacWouldBlock or WindowsSharingViolation ? null : throw Unusable(directory, node, reason);
         }
 
         if (OwnerFiles.IsOpenToOthers(directory))

@@ -38,11 +38,17 @@ internal sealed class FleetStoreFeature : INodeFeature
     {
         if (stage == StartStage.Create)
             CreateRouter(node);
+        else if (stage == StartStage.Files && OpensPartitions(node))
+            PartitionFiles.CheckAccess(NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, PartitionFiles.Folder));
         else if (stage == StartStage.Stores && node.Handler is not null)
             StartStore(node);
         else if (stage == StartStage.Services && node.FindActor<LeadershipActor>() is { } leadership)
             StartPlanning(node, leadership);
     }
+
+    // A standalone node opens them only if it uses the store. A first use after this stage is refused until the files can be read.
+    private static bool OpensPartitions(NodeContext node) =>
+        node.Handler is not null && !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Get<StoreRouter>().Partitions.IsUsed);
 
     private static void CreateRouter(NodeContext node)
     {

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using ClusterActors.Actors;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
@@ -17,12 +19,16 @@ internal sealed class PartitionFiles(string directory)
 {
     private sealed record Content(int Format, string Table);
 
+    /// <summary>The name of the directory within the node's.</summary>
+    public const string Folder = "fleet";
+
+    private const string TableName = "placement.json";
     private const int MaxBytes = 1024 * 1024;
 
     // Version 0.7 refuses this format. It would otherwise take the partitions in the engine for lost.
     private const int EngineFormat = 2;
 
-    private readonly DurableFile _file = new(Path.Combine(directory, "placement.json"), MaxBytes);
+    private readonly DurableFile _file = new(Path.Combine(directory, TableName), MaxBytes);
     private readonly WorkThread _writer = new("placement");
 
     // The newest content that the writer has not taken yet.
@@ -50,12 +56,21 @@ internal sealed class PartitionFiles(string directory)
     /// <summary>Whether the file was last read or written in the format that goes with the engine.</summary>
     public bool IsInEngineFormat { get; private set; }
 
+    /// <summary>Checks that the process may read the table and the engine.</summary>
+    /// <exception cref="StartupException">It may not.</exception>
+    public static void CheckAccess(string directory)
+    {
+        NodeFolderAccess.CheckFile(Path.Combine(directory, TableName));
+        DirectoryPlace.CheckAccess(Path.Combine(directory, EngineOptions.Folder));
+    }
+
     /// <summary>Reads the metadata of a store that has a directory of its own; null if there is none, or it is damaged.</summary>
     public StoreMetadata? MetadataOf(string name) => (StoreFile.Load(StoreFile.In(Path.Combine(directory, name))) as Stored<StoreMetadata>.Found)?.Value;
 
     /// <summary>Reads the last table. It says which store the partitions belong to, and where the others were.</summary>
     /// <returns>Null if this worker never had a part of a fleet store.</returns>
     /// <exception cref="InvalidDataException">There are partitions, but the file is missing or damaged.</exception>
+    /// <exception cref="IOException">Access is denied, or the process lacks descriptors or memory.</exception>
     public PlacementTable? Load()
     {
         Settle();
@@ -63,7 +78,8 @@ internal sealed class PartitionFiles(string directory)
         IsInEngineFormat = false;
         if (!System.IO.Directory.Exists(directory))
             return null;
-        var stored = SealedJson.Load(_file, root => new Content((int)SealedJson.FormatOf(root), root.Text("table")), Write, EngineFormat);
+        var stored = SealedJson.Load(_file, root => new Content((int)SealedJson.FormatOf(root), root.Text("table")), Write, EngineFormat)
+            .ThrowIfObstructed();
         IsInEngineFormat = stored is Stored<Content>.Found { Value.Format: EngineFormat };
         try
         {

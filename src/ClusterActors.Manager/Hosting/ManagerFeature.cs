@@ -36,8 +36,19 @@ internal sealed class ManagerFeature : INodeFeature
     {
         if (stage == StartStage.Create)
             node.Add(new LeadershipGate(BootClock.Instance));
+        else if (stage == StartStage.Files && node.Settings is { ClustersSwitch: true, PostgreSql.IsOn: false })
+            CheckAccess(node.Settings);
         else if (stage == StartStage.Leadership)
             Start(node, node.Get<LeadershipGate>(), node.GetActor<GatewayActor>());
+    }
+
+    private static void CheckAccess(NodeSettings settings)
+    {
+        NodeFolderAccess.CheckFile(new BallotFile(settings.DataDirectory, settings.Node).FilePath);
+        if (settings.RunsWorker)
+            NodeFolderAccess.CheckFile(new FenceFile(settings.DataDirectory, settings.Node).FilePath);
+        if (settings.RunsManager)
+            NodeFolderAccess.CheckFile(new RegisterFile(settings.DataDirectory, settings.Node).FilePath);
     }
 
     private static void Start(NodeContext node, LeadershipGate gate, IActorRef gateway)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
@@ -172,7 +173,20 @@ internal sealed class LeadershipActor : PartActor, IWithUnboundedStash
 
     private void HandleOpen(LeadershipCommands.Open open)
     {
-        var step = LeadershipLoader.Start(_options, open, Log, Now);
+        LeadershipStep step;
+        try
+        {
+            step = LeadershipLoader.Start(_options, open, Log, Now);
+        }
+        catch (IOException failure)
+        {
+            // This actor is vital, so the node ends with it.
+            Log.Error("This node cannot start: {Reason}", failure.Message);
+            Become(Waiting);
+            Context.Stop(Self);
+            return;
+        }
+
         _state = step.State;
         Publish();
         foreach (var effect in step.Effects)

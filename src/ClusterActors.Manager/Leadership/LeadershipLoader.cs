@@ -10,6 +10,7 @@ namespace ClusterActors.Manager.Leadership;
 /// <summary>Builds a node's first state from its files and new random ids.</summary>
 internal static class LeadershipLoader
 {
+    /// <exception cref="IOException">Access to a file is denied, or the process lacks descriptors or memory.</exception>
     public static LeadershipStep Start(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log, TimeSpan now)
     {
         if (options.Database is not null)
@@ -35,7 +36,8 @@ internal static class LeadershipLoader
     /// </summary>
     private static LeadershipStart Of(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log)
     {
-        var ballot = options.Ballots.Load();
+        var ballot = options.Ballots.Load().ThrowIfObstructed();
+        var fence = options.IsWorker ? options.Fences.Load().ThrowIfObstructed() : null;
         if (ballot is Stored<Ballot>.Damaged damagedBallot)
         {
             log.Error(
@@ -46,7 +48,6 @@ internal static class LeadershipLoader
                 SetAside(options.Ballots, log);
         }
 
-        var fence = options.IsWorker ? options.Fences.Load() : null;
         if (fence is Stored<Fence>.Damaged damagedFence)
         {
             log.Error("The fence {File} cannot be used: {Reason}. This worker rejects commands until a majority of the voters has reported the newest epoch.",

@@ -1,5 +1,6 @@
 using Akka.Event;
 using ClusterActors.Actors;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Store.Entries;
 using ClusterActors.Store.Files;
@@ -50,6 +51,15 @@ internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long 
     public static string LogIn(string directory) => Path.Combine(directory, "log");
 
     public static string EntriesIn(string directory) => Path.Combine(directory, "entries");
+
+    /// <summary>Checks that the process may read the store in a directory, if there is one. Other files in it do not matter.</summary>
+    /// <exception cref="StartupException">It may not.</exception>
+    public static void CheckAccess(string directory)
+    {
+        NodeFolderAccess.CheckFile(StoreFile.In(directory).FilePath);
+        NodeFolderAccess.CheckDirectory(LogIn(directory), "*.log");
+        NodeFolderAccess.CheckDirectory(EntriesIn(directory), "CURRENT", "MANIFEST-*", "*.sst");
+    }
 
     public override StoreDisk? Open(ILoggingAdapter log)
     {

@@ -21,7 +21,8 @@ internal static class StoreFile
     /// <summary>Creates the metadata of a new store.</summary>
     public static StoreMetadata New() => new(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)), default, 0, null, null);
 
-    public static Stored<StoreMetadata> Load(DurableFile file) => SealedJson.Load(file, Read, Write);
+    /// <exception cref="IOException">Access is denied, or the process lacks descriptors or memory.</exception>
+    public static Stored<StoreMetadata> Load(DurableFile file) => SealedJson.Load(file, Read, Write).ThrowIfObstructed();
 
     /// <summary>Writes the file durably.</summary>
     /// <exception cref="IOException">The write failed.</exception>

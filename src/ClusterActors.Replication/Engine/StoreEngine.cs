@@ -303,6 +303,9 @@ internal sealed class StoreEngine : IDisposable
 /// <param name="Loop">The store loop.</param>
 internal sealed record EngineOptions(string Directory, long SegmentBytes, long MemoryBytes, StoreLoopDispatcher Loop)
 {
+    /// <summary>The name of the directory of <see cref="Files"/>.</summary>
+    public const string Folder = "engine";
+
     /// <summary>Returns the free bytes on the disk.</summary>
     public required Func<long> FreeBytes { get; init; }
 
@@ -322,5 +325,5 @@ internal sealed record EngineOptions(string Directory, long SegmentBytes, long M
     public Action<StoreEngine, string> Failed { get; init; } = static (_, _) => { };
 
     /// <summary>The directory with the log and the RocksDB.</summary>
-    public DirectoryPlace Files => new(Path.Combine(Directory, "engine"), SegmentBytes, MemoryBytes);
+    public DirectoryPlace Files => new(Path.Combine(Directory, Folder), SegmentBytes, MemoryBytes);
 }

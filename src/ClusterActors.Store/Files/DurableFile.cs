@@ -165,7 +165,11 @@ internal static partial class DirectorySync
 
         var descriptor = OpenFile(path, OpenReadOnly);
         if (descriptor < 0)
-            throw new IOException($"cannot open the directory {path} (error {Marshal.GetLastPInvokeError()})");
+        {
+            var error = Marshal.GetLastPInvokeError();
+            throw new IOException($"cannot open the directory {path} (error {error})", error);
+        }
+
         using var directory = new SafeFileHandle(descriptor, ownsHandle: true);
         FileSync.Sync(directory, path);
     }

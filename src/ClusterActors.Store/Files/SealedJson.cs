@@ -78,7 +78,9 @@ public static class SealedJson
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return new Stored<T>.Damaged($"it cannot be read: {failure.Message}", true);
+            // .NET also reports denied access for a directory in the file's place, which is damage.
+            var obstacle = Directory.Exists(file.FilePath) ? null : FileObstacle.Of(file.FilePath, failure);
+            return new Stored<T>.Damaged($"it cannot be read: {failure.Message}", true) { Obstacle = obstacle };
         }
     }
 
@@ -171,6 +173,10 @@ public abstract record Stored<T>
     {
     }
 
+    /// <summary>Returns this result, unless a <see cref="FileObstacle"/> has prevented the read.</summary>
+    /// <exception cref="IOException">Access is denied, or the process lacks descriptors or memory.</exception>
+    internal Stored<T> ThrowIfObstructed() => this is Damaged { Obstacle: { } obstacle } ? throw obstacle : this;
+
     /// <summary>There is no file.</summary>
     public sealed record Missing : Stored<T>;
 
@@ -181,6 +187,9 @@ public abstract record Stored<T>
     {
         /// <summary>Set if the file is intact but was written by a newer version.</summary>
         public NewerFormatException? Newer { get; init; }
+
+        /// <summary>Set if a <see cref="FileObstacle"/> has prevented the read. The file may be intact.</summary>
+        internal IOException? Obstacle { get; init; }
     }
 
     /// <summary>The file is valid and durable.</summary>

@@ -19,7 +19,7 @@ internal sealed class LeadershipStoreActor : PartActor
     public const string Dispatcher = "cluster-actors.store-dispatcher";
 
     // A voter that abandons its ballot needs an operator to readmit it. So keep retrying if the file is unreadable for some
-    // seconds, for example because the process has run out of file descriptors.
+    // seconds. Denied access and a lack of descriptors or memory are no damage, and are retried without a limit.
     private const int MaxReadAttempts = 30;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
@@ -101,8 +101,10 @@ internal sealed class LeadershipStoreActor : PartActor
         {
             failed.Requester.Tell(answer(found.Value));
         }
-        else if (failed.Attempts == 0 || (damaged is { IsUnreadable: true } && failed.Attempts < MaxReadAttempts))
+        else if (failed.Attempts == 0 || damaged?.Obstacle is not null || (damaged is { IsUnreadable: true } && failed.Attempts < MaxReadAttempts))
         {
+            if (failed.Attempts == MaxReadAttempts)
+                Log.Error("This node waits until it can read its file again: {Reason}", damaged?.Obstacle?.Message);
             Timers.StartSingleTimer(failed.Command.GetType(), failed with { Attempts = failed.Attempts + 1 }, Pause);
         }
         else

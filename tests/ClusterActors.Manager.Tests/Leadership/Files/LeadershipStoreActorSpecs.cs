@@ -17,11 +17,14 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
         protected override void OnReceive(object message) => Sender.Tell(Thread.CurrentThread);
     }
 
+    private const string OnThisThread = "on-this-thread";
+
     private static readonly Fence Fence = new(7, new ManagerRun("m:1", "r"));
 
     private readonly ActorSystem _system = ActorSystem.Create(
         "store",
         ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loggers = [], scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\" }")
+            .WithFallback($"{OnThisThread}.type = \"Akka.TestKit.CallingThreadDispatcherConfigurator, Akka.TestKit\"")
             .WithFallback(NodeAkka.Defaults));
 
     private readonly ConcurrentQueue<string> _log = new();
@@ -160,6 +163,29 @@ public sealed class LeadershipStoreActorSpecs : IAsyncLifetime, IDisposable
 
         Assert.Equal(new LeadershipInput.BallotFailed(1, null), (await _asker.NextAsync<LeadershipInput.BallotFailed>()).Message);
         await HasLoggedAsync($"{_ballot.FilePath} cannot be used any more: it cannot be read: ");
+    }
+
+    [SkippableFact]
+    public async Task A_ballot_that_may_not_be_read_is_never_given_up()
+    {
+        _ballot.Save(BallotExamples.Ballot with { Promised = 5 });
+        Directory.CreateDirectory(_ballot.FilePath + ".tmp");
+        var store = ((ActorRefWithCell)((ExtendedActorSystem)_system).Guardian).Underlying is ActorCell guardian
+            ? guardian.ActorOf(LeadershipStoreActor.Props(_ballot, _fence).WithDispatcher(OnThisThread))
+            : throw new InvalidOperationException("The guardian has not started.");
+        var scheduler = (TestScheduler)_system.Scheduler;
+
+        using (new DeniedAccess(_ballot.FilePath))
+        {
+            store.Tell(new StoreCommands.WriteBallot(1, BallotExamples.Ballot), _asker.Ref);
+            for (var second = 0; second < 60; second++)
+                scheduler.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        scheduler.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(5, (await _asker.NextAsync<LeadershipInput.BallotFailed>()).Message.OnDisk?.Promised);
+        await HasLoggedAsync("chown");
     }
 
     [Fact]
