@@ -1,4 +1,5 @@
 using System.ComponentModel.DataAnnotations;
+using ClusterActors.RoomHubs;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.SignalR;
@@ -11,7 +12,7 @@ public sealed record Announcement([Required, MaxLength(200)] string Text);
 [ApiController]
 [Authorize]
 [Route("api/announcements")]
-public sealed class AnnouncementsController(IHubContext<ShopHub> hub) : ControllerBase
+public sealed class AnnouncementsController(IHubContext<RoomHub> hub) : ControllerBase
 {
     [HttpPost]
     public Task Post(Announcement announcement) => hub.Clients.All.SendAsync("announcement", User.Identity!.Name, announcement.Text);

@@ -1,4 +1,5 @@
 using ClusterActors;
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.DataProtection;
 using WebShop;
@@ -24,7 +25,7 @@ app.MapRazorPages();
 app.MapControllers();
 app.MapRazorComponents<App>().AddInteractiveServerRenderMode();
 app.MapClusterActorsScripts();
-app.MapHub<ShopHub>("/hubs/shop");
+app.MapRoomHub("/hubs/shop", offer => offer.Room<ProductRoom>(RoomIds.Only(ProductRoom.Teapot)).Call<Buy>().View().History<Sale>());
 app.MapHealthChecks("/health");
 app.MapClusterActorsDashboard("/fleet").RequireAuthorization("admins");
 app.Run();

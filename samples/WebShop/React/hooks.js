@@ -1,4 +1,4 @@
-import { follow, watch, watchStatus } from "clusteractors";
+import { watchStatus } from "clusteractors";
 import { useEffect, useState } from "react";
 
 export function useStatus(connection) {
@@ -8,25 +8,25 @@ export function useStatus(connection) {
 }
 
 // Returns undefined until the view of this room has arrived.
-export function useView(connection, method, id) {
+export function useView(room) {
   const [latest, setLatest] = useState({});
-  useEffect(() => watch(connection, method, [id], view => setLatest({ id, view })), [connection, method, id]);
-  return latest.id === id ? latest.view : undefined;
+  useEffect(() => room.watch(view => setLatest({ room, view })), [room]);
+  return latest.room === room ? latest.view : undefined;
 }
 
 // Returns the newest entries, as { number, value }.
-export function useHistory(connection, method, id, count = 50) {
+export function useHistory(room, count = 50) {
   const [history, setHistory] = useState({ entries: [] });
   useEffect(() => {
-    const change = update => setHistory(old => ({ id, entries: update(old.entries) }));
+    const change = update => setHistory(old => ({ room, entries: update(old.entries) }));
     change(() => []);
     const add = (value, number) => change(old => [...old, { number, value }].slice(-count));
-    return follow(connection, method, [id], add, {
+    return room.follow(add, {
       last: count,
       onReplaced: (value, number) => change(old => old.map(each => each.number === number ? { number, value } : each)),
       onErased: number => change(old => old.filter(each => each.number !== number)),
       onTrimmed: () => change(() => []),
     });
-  }, [connection, method, id, count]);
-  return history.id === id ? history.entries : [];
+  }, [room, count]);
+  return history.room === room ? history.entries : [];
 }

@@ -1,6 +1,6 @@
 import { HubConnectionBuilder } from "@microsoft/signalr";
-import { command, retryForever, startWithRetry, withConnectTimeout } from "clusteractors";
-import { StrictMode, useState } from "react";
+import { retryForever, roomsOf, startWithRetry, withConnectTimeout } from "clusteractors";
+import { StrictMode, useMemo, useState } from "react";
 import { createRoot } from "react-dom/client";
 import { useHistory, useStatus, useView } from "./hooks.js";
 
@@ -11,10 +11,11 @@ startWithRetry(hub).catch(console.error);
 
 function Product({ id }) {
   const { status, error } = useStatus(hub);
-  const stock = useView(hub, "Stock", id);
-  const sales = useHistory(hub, "Sales", id);
+  const product = useMemo(() => roomsOf(hub).get("product", id), [id]);
+  const stock = useView(product);
+  const sales = useHistory(product);
   const [problem, setProblem] = useState("");
-  const buy = () => command(hub, "Buy", [id]).then(() => setProblem(""), failure => setProblem(failure.message));
+  const buy = () => product.call("Buy").then(() => setProblem(""), failure => setProblem(failure.message));
 
   if (error?.statusCode === 401) return <a href="/Login?returnUrl=/react/index.html">Sign in</a>;
   return (

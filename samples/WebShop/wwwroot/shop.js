@@ -1,11 +1,12 @@
-const { watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
+const { roomsOf, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const show = (id, text) => document.getElementById(id).textContent = text;
 const list = (id, text) => document.getElementById(id).prepend(Object.assign(document.createElement("li"), { textContent: text }));
 const hub = new signalR.HubConnectionBuilder().withUrl("/hubs/shop", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 
 // The stock and the sales continue after a reconnect. An announcement reaches only the pages that are connected.
-watch(hub, "Stock", ["teapot"], stock => show("stock", stock));
-follow(hub, "Sales", ["teapot"], sale => list("sales", `${sale.customer} bought one, ${sale.left} left`), {
+const teapot = roomsOf(hub).get("product", "teapot");
+teapot.watch(stock => show("stock", stock));
+teapot.follow(sale => list("sales", `${sale.customer} bought one, ${sale.left} left`), {
   onTrimmed: () => show("sales", ""),
 });
 hub.on("announcement", (user, text) => list("announcements", `${user}: ${text}`));

@@ -38,7 +38,7 @@ internal sealed partial class ShopCustomer : IDisposable
         using var limit = new CancellationTokenSource(Eventually.Limit);
         await using var hub = new HubConnectionBuilder().WithUrl($"{instance}/hubs/shop", options => options.Headers["Cookie"] = _login).Build();
         await hub.StartAsync(limit.Token);
-        return await hub.CommandAsync<int>("Buy", ["teapot"], cancel: limit.Token);
+        return await hub.CommandAsync<int>("ClusterActors.Call", ["product", "teapot", "Buy", new { }], cancel: limit.Token);
     }
 
     public void Dispose() => _http.Dispose();

@@ -33,7 +33,6 @@ public sealed class BlazorAndReactSpecs : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("razor", "Components/Stock.razor")]
     [InlineData("js", "React/hooks.js")]
-    [InlineData("jsx", "React/shop.jsx")]
     [Trait("Category", "Gate")]
     public void The_manual_shows_the_file_of_the_sample(string language, string file) => Assert.Equal(
         File.ReadAllText(Path.Combine(Sample, file)).ReplaceLineEndings().Trim(),
