@@ -351,7 +351,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     public async Task The_tutorial_runs_from_an_empty_folder_shows_its_bug_and_survives_a_killed_instance()
     {
         Requires.Linux("sh and named pipes");
-        Skip.IfNot(Browser.IsThere, "needs chromium");
+        Skip.IfNot(Browser.IsThere && Tools.Has("tsc"), "needs chromium and the TypeScript compiler tsc");
         using var tutorial = new TutorialRun(_packages.Within("packages"), _packages.Within("cache"));
 
         await tutorial.RunAsync();

@@ -67,6 +67,7 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
 
         dev.Send(Signal.Terminate);
         Assert.Equal(0, await dev.EndAsync());
+        await RenameAsync();
     }
 
     // The script is true if the page was connected.
@@ -82,11 +83,30 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
     {
         await BidAsync(bidder, "Ann", 13);
 
-        await dashboard.HoldsAsync("/AuctionHub.Bid: .* failed/.test(document.querySelector('.summary')?.textContent)");
+        await dashboard.HoldsAsync("/RoomHub.auction.Bid: .* failed/.test(document.querySelector('.summary')?.textContent)");
         await dashboard.HoldsAsync("document.querySelector('.errors')?.textContent.includes('auction/lamp')");
         await dashboard.PressAsync(".errors .name", "InvalidOperationException");
         await dashboard.HoldsAsync("/AuctionRoom.Handle.*AuctionRoom.cs:line/.test(document.querySelector('.errors pre')?.textContent)");
         await bidder.HoldsAsync("document.querySelector('#error').textContent !== ''");
+    }
+
+    /// <summary>Renames a member in C#, starts the application, and expects the compiler's error at the line of the page.</summary>
+    private async Task RenameAsync()
+    {
+        var check = Page.CodeSpans.Single(span => span.StartsWith("tsc ", StringComparison.Ordinal));
+        await ShellAsync(check);
+        await ShellAsync("sed -i 's/Amount/Offer/g' Shop/AuctionRoom.cs");
+        await using (var dev = NodeProcess.StartTool("env", _folder.Path, InShell($"exec clusteractors dev --project Shop --random-ports <> '{Input}'")))
+        {
+            await dev.PrintsAsync("Starting 3 nodes");
+            await dev.PrintsAsync("\nready: 3 nodes");
+            dev.Send(Signal.Terminate);
+            Assert.Equal(0, await dev.EndAsync());
+        }
+
+        var page = await File.ReadAllLinesAsync(Path.Combine(_folder.Path, "Shop/wwwroot/auction.js"));
+        var line = Array.FindIndex(page, text => text.Contains("auction.call(", StringComparison.Ordinal)) + 1;
+        Assert.Matches($@"^Shop/wwwroot/auction\.js\({line},\d+\): error [\s\S]*'amount' does not exist in type 'BidInput'", await ShellAsync($"! {check}"));
     }
 
     /// <summary>Adds the bug of the last step. It affects no other step, so adding it first saves a build and a start.</summary>
