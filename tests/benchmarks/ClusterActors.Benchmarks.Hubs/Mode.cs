@@ -27,6 +27,9 @@ internal sealed record Mode(string Name, double Call, double Memory, Func<int, i
 
     public static readonly Mode Unmeasured = Application with { Name = "unmeasured" };
 
+    /// <summary>An application with <c>MapRoomHub</c>, for <see cref="OfferScenarios"/>.</summary>
+    public static readonly Mode Offers = Application with { Name = "offers" };
+
     public static readonly Mode[] All = [Application, Worker];
 
     /// <summary>Returns this mode with the goals against an earlier version, from which 5 % is noise.</summary>

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 // usage: [application] [worker] [calls] [memory] [stream] [pairs] [crowds] [join] [stall]      (no mode or no part named: all)
 //        live
 //        metrics
+//        offers
 var server = args switch
 {
     ["serve-worker", var port, .. var settings] => Server.RunWorkerAsync(port, settings),
@@ -14,6 +15,8 @@ var server = args switch
         Server.RunKestrelAsync<BenchHub>(port, settings, signalR => Server.RemoveMeasurement(signalR.AddClusterActors().Services)),
     ["serve-live", var port, .. var settings] =>
         Server.RunKestrelAsync<LiveHub>(port, settings, signalR => signalR.AddClusterActors().Services.AddRoom<BoardRoom>()),
+    ["serve-offers", var port, .. var settings] => Server.RunKestrelAsync(
+        port, settings, signalR => signalR.AddClusterActors().Services.AddRoom<TallyRoom>().AddRoom<ExistingTallyRoom>(), OfferScenarios.Map),
     ["serve-kestrel", var port, var redis] => Server.RunKestrelAsync<BenchHub>(port, [], signalR => signalR.AddStackExchangeRedis($"127.0.0.1:{redis}")),
     ["serve-kestrel", var port] => Server.RunKestrelAsync<BenchHub>(port, [], _ => { }),
     _ => null,
@@ -35,9 +38,9 @@ if (server is not null)
     ("stall", 2, run => run.StalledMemberAsync()),
 ];
 string[] names = [.. Mode.All.Select(mode => mode.Name), .. parts.Select(part => part.Name)];
-if (args is not ["live" or "metrics"] && args.Except(names).FirstOrDefault() is { } unknown)
+if (args is not ["live" or "metrics" or "offers"] && args.Except(names).FirstOrDefault() is { } unknown)
 {
-    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}, or live or metrics alone");
+    Console.Error.WriteLine($"unknown part {unknown}; allowed are {string.Join(' ', names)}, or live, metrics or offers alone");
     return 2;
 }
 
@@ -56,6 +59,14 @@ try
         using Servers measured = Servers.Fleet(Mode.Measured, 1), unmeasured = Servers.Fleet(Mode.Unmeasured, 1);
         await Task.WhenAll(measured.ReadyAsync(), unmeasured.ReadyAsync());
         await AtEachDepthAsync(new Scenarios(Mode.Measured, measured, unmeasured).CallsAsync);
+        return 0;
+    }
+
+    if (args is ["offers"])
+    {
+        using Servers offering = Servers.Fleet(Mode.Offers, 1), handWritten = Servers.Fleet(Mode.Offers, 1);
+        await Task.WhenAll(offering.ReadyAsync(), handWritten.ReadyAsync());
+        await new OfferScenarios(new Scenarios(Mode.Offers, offering, handWritten), offering).RunAsync();
         return 0;
     }
 

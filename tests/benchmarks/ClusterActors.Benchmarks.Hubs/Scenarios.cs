@@ -18,6 +18,7 @@ internal sealed class Scenarios(Mode mode, Servers fleet, Servers peer)
 
     private string PeerName => peer.IsBaseline ? "baseline"
         : mode == Mode.Live ? "Publish"
+        : mode == Mode.Offers ? "hand-written"
         : mode == Mode.Measured ? "without metrics"
         : peer.Ports.Count == 1 ? "Kestrel" : "Kestrel + Redis";
 

@@ -23,14 +23,16 @@ internal static class Server
     }
 
     public static Task RunKestrelAsync<THub>(string port, string[] settings, Action<ISignalRServerBuilder> addBackplane)
-        where THub : Hub
+        where THub : Hub => RunKestrelAsync(port, settings, addBackplane, app => app.MapHub<THub>("/hub"));
+
+    public static Task RunKestrelAsync(string port, string[] settings, Action<ISignalRServerBuilder> addBackplane, Action<WebApplication> map)
     {
         var builder = WebApplication.CreateSlimBuilder(settings);
         builder.Logging.SetMinimumLevel(LogLevel.Error);
         builder.WebHost.UseUrls($"http://127.0.0.1:{port}");
         addBackplane(builder.Services.AddSignalR());
         var app = builder.Build();
-        app.MapHub<THub>("/hub");
+        map(app);
         return app.RunAsync();
     }
 

@@ -1,7 +1,7 @@
 # Part of run.sh: one SignalR hub in a fleet, beside the same hub on Kestrel and on Kestrel with a Redis backplane.
 # shellcheck shell=bash disable=SC2154
 
-HUBS_PARTS=${HUBS_PARTS:-} # modes (application worker) and parts (calls memory stream pairs crowds join stall); empty: all; or live, or metrics
+HUBS_PARTS=${HUBS_PARTS:-} # modes (application worker) and parts (calls memory stream pairs crowds join stall); empty: all; or live, metrics or offers
 export HUBS_BASELINE=${HUBS_BASELINE:-} # ClusterActors.Benchmarks.Hubs.dll of an earlier version, whose fleet replaces Kestrel as the peer
 
 hubs() {
