@@ -16,6 +16,7 @@ public static class RoomHubEndpoints
     /// <remarks>
     /// Only signed-in users can connect, unless you add <c>AllowAnonymous()</c>. As with <c>RequireAuthorization()</c>, the default policy
     /// applies instead of the fallback policy. A room's caller is always the connection's <c>UserIdentifier</c>.
+    /// <para>Paths with the same hub class share their clients and groups. For a second path, derive an empty class from <see cref="RoomHub"/>.</para>
     /// </remarks>
     /// <param name="endpoints">The application, or a route group.</param>
     /// <param name="pattern">The path of the hub.</param>

@@ -142,7 +142,8 @@ public sealed class Bank() : RoomHubSite(AddRooms, Map)
         app.MapRoomHub("/rooms", Offer);
         app.MapGroup("/guests").MapRoomHub<GuestHub>("/rooms", offer =>
         {
-            offer.Room<AccountRoom>(RoomIds.Any).Call<Deposit>().Call<Balance>().View(policy: "staff").History<Line>(policy: "staff");
+            offer.Room<AccountRoom>(RoomIds.Any).Call<Deposit>().Call<Balance>().Call<Open>(policy: "namesake")
+                .View(policy: "staff").History<Line>(policy: "staff");
             offer.Room<CartRoom>(RoomIds.Own).Call<Put>();
         }).AllowAnonymous();
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Security.Claims;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using ClusterActors.RoomHubs;
 using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
@@ -69,7 +70,9 @@ public class RoomHubSite(Action<WebApplicationBuilder> configure, Action<WebAppl
         var builder = WebFleet.CreateBuilder($"dataDirectory={_data.Root}");
         builder.Logging.Services.AddSingleton<ILoggerProvider>(_ => new ErrorLog(Errors));
         builder.Services.AddAuthentication().AddScheme<AuthenticationSchemeOptions, QueryLogin>("query", null);
-        builder.Services.AddAuthorizationBuilder().AddPolicy("staff", policy => policy.RequireRole("boss"));
+        builder.Services.AddAuthorizationBuilder()
+            .AddPolicy("staff", policy => policy.RequireRole("boss"))
+            .AddPolicy("namesake", policy => policy.RequireAssertion(request => request.Resource is PageCaller by && by.RoomId == by.User));
         builder.Services.AddSignalR().AddClusterActors();
         configure(builder);
         map(App = builder.Build());

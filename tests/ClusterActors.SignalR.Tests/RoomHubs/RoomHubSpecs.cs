@@ -155,6 +155,16 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
     }
 
     [Fact]
+    public async Task A_policy_sees_the_user_and_the_id_of_the_room()
+    {
+        await using var ann = await bank.ConnectAsync("ann", Guests);
+
+        await CallAsync(ann, "account", "ann", "Open");
+
+        await AssertRefusedAsync("forbidden", CallAsync(ann, "account", "bo", "Open"));
+    }
+
+    [Fact]
     public async Task A_function_sets_what_only_the_server_may_in_the_users_own_room()
     {
         await using var ann = await bank.ConnectAsync("ann");
