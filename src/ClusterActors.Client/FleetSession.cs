@@ -157,6 +157,7 @@ public abstract record SessionEvent
 /// <summary>
 /// Detects a dead worker whose connection stays open (PROTOCOL.md section 7.1). It pings a silent worker and then probes it with
 /// a second connection. A worker that is busy with this client's message may miss the ping, but still accepts connections.
+/// The probe says nothing about the first connection, which a proxy may have lost. Only missing heartbeats reveal that.
 /// </summary>
 internal sealed class SilenceWatch : IAsyncDisposable
 {
@@ -164,6 +165,9 @@ internal sealed class SilenceWatch : IAsyncDisposable
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
     private const int ChecksBeforePing = 4;
     private const int ChecksBeforeProbe = 5;
+
+    // Three heartbeats are missing by then, and a worker that has answered the probe after a pause has had time to send one.
+    private const int ChecksBeforeLoss = 10;
 
     private readonly FramedConnection _connection;
     private readonly Func<CancellationToken, Task<bool>> _probe;
@@ -198,12 +202,14 @@ internal sealed class SilenceWatch : IAsyncDisposable
             // CshBBrain servers cannot handle a ping (section 5).
             if (silent == ChecksBeforePing && !_connection.IsCshBBrain)
                 await _connection.SendAsync(Opcode.Ping, [], _end.Token).ConfigureAwait(false);
+            if (silent == ChecksBeforeLoss && _connection.HasHeartbeats)
+                _connection.GiveUp($"has sent no heartbeat for {ChecksBeforeLoss * CheckInterval.Seconds} s, so the connection is lost");
             if (silent != ChecksBeforeProbe)
                 return;
             var isAlive = await _probe(_end.Token).ConfigureAwait(false);
-            if (isAlive)
+            if (isAlive && !_connection.HasHeartbeats)
                 _connection.SilentChecks = 0;
-            else if (_connection.SilentChecks >= ChecksBeforeProbe)
+            else if (!isAlive && _connection.SilentChecks >= ChecksBeforeProbe)
                 _connection.GiveUp("has stopped responding and accepts no new connection");
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException or ObjectDisposedException)

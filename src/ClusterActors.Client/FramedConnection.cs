@@ -66,6 +66,9 @@ internal sealed class FramedConnection : IAsyncDisposable
     /// </summary>
     public TimeSpan ReturnSpread { get; private set; }
 
+    /// <summary>Whether the peer has sent a heartbeat, and so promises more of them (section 7.1).</summary>
+    public bool HasHeartbeats { get; private set; }
+
     /// <summary>The period within which the peer's close frame asks this client to reconnect, if it does.</summary>
     public TimeSpan? ReconnectWithin { get; private set; }
 
@@ -354,7 +357,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     {
         var isOne = Heartbeat.TryRead(payload, out var spread);
         if (isOne)
-            ReturnSpread = spread;
+            (ReturnSpread, HasHeartbeats) = (spread, true);
         return isOne;
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Client.Tests;
@@ -103,6 +104,59 @@ public class FleetSessionSpecs
             Assert.Equal($"The worker at {worker.Address} has stopped responding and accepts no new connection.", Assert.IsType<SessionEvent.Lost>(news.Current).Reason.Message);
         else
             Assert.Equal("that took a while", Assert.IsType<SessionEvent.Received>(news.Current).Message.Text);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_session_leaves_a_connection_whose_heartbeats_have_stopped_although_the_worker_accepts_others(bool hasHeartbeats)
+    {
+        var (time, probed, waited) = (new FakeTimeProvider(), new TaskCompletionSource(), new TaskCompletionSource());
+        await using var worker = ScriptedServer.Start(
+            async connection =>
+            {
+                await connection.AcceptAsync();
+                if (hasHeartbeats)
+                    await connection.SendAsync([0x89, 25, .. "clusteractors:heartbeat=0"u8]);
+                await connection.SendTextAsync("welcome");
+                await waited.Task;
+                if (hasHeartbeats)
+                    return;
+                await connection.SendTextAsync("that took a while");
+                await connection.ReadToEndAsync();
+            },
+            async connection =>
+            {
+                await connection.AcceptAsync();
+                await connection.FinishAsync();
+                probed.SetResult();
+            },
+            connection => connection.ReadToEndAsync());
+        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Allocation(worker.Address)));
+        await using var managers = new ManagerClient([manager.Address], time: time);
+        await using var link = await new FleetClient(managers, time: time).ConnectAsync();
+        Assert.Equal("welcome", (await link.ReceiveAsync()).Text);
+        var next = link.ReceiveAsync();
+
+        time.Advance(TimeSpan.FromSeconds(25));
+        await probed.Task;
+        time.Advance(TimeSpan.FromSeconds(25));
+        waited.SetResult();
+
+        if (hasHeartbeats)
+            Assert.Contains("has sent no heartbeat for 50 s", (await Assert.ThrowsAsync<ConnectionLostException>(() => next)).Message);
+        else
+            Assert.Equal("that took a while", (await next).Text);
+
+        // Closing waits for the worker's close frame on the fake clock.
+        var closing = link.DisposeAsync().AsTask();
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                time.Advance(TimeSpan.FromSeconds(1));
+                return closing.IsCompleted;
+            },
+            "the connection closes");
     }
 
     [Theory]
