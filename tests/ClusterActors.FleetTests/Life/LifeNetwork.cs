@@ -12,22 +12,36 @@ internal sealed class LifeNetwork : IAsyncDisposable
 
     private readonly PostgreSqlServer _database;
     private readonly Firewall _firewall;
+    private readonly Sidecars _sidecars;
 
     private LifeNetwork(IsolatedNetwork servers)
     {
         Servers = servers;
         _database = new PostgreSqlServer { Options = $"-c listen_addresses=127.0.0.1,{servers.TestHost}" };
         _firewall = new Firewall(servers, _database.Port);
+        _sidecars = new Sidecars(servers, _database.Port);
     }
 
     public IsolatedNetwork Servers { get; }
 
     /// <summary>Creates the network. Skips the test if the machine cannot.</summary>
-    public static async Task<LifeNetwork> CreateAsync(LifePlan plan)
+    public static async Task<LifeNetwork> CreateAsync(LifePlan plan, bool hasProxies = false)
     {
         Skip.If(await IsolatedNetwork.WhyNotAsync() is not null, await IsolatedNetwork.WhyNotAsync());
         Skip.IfNot(Tools.Has("tc") && Tools.Has("nft"), "needs the programs tc and nft");
-        return new LifeNetwork(await IsolatedNetwork.CreateAsync(plan.Roles.Count));
+        Skip.If(hasProxies && !Sidecars.AreAvailable, "needs the programs haproxy and ss");
+        var network = new LifeNetwork(await IsolatedNetwork.CreateAsync(plan.Roles.Count));
+        try
+        {
+            if (hasProxies)
+                await network._sidecars.StartAsync();
+            return network;
+        }
+        catch
+        {
+            await network.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Starts PostgreSQL, and returns the connection string for the nodes.</summary>
@@ -38,6 +52,12 @@ internal sealed class LifeNetwork : IAsyncDisposable
         await PostgreSqlServer.ExecuteAsync(local, "SELECT pg_reload_conf()");
         return local.Replace("127.0.0.1", Servers.TestHost, StringComparison.Ordinal);
     }
+
+    /// <inheritdoc cref="Sidecars.ListAsync"/>
+    public Task<List<ProxiedConnection>> ListConnectionsAsync() => _sidecars.ListAsync();
+
+    /// <inheritdoc cref="Firewall.LoseAsync(ProxiedConnection)"/>
+    public Task LoseAsync(ProxiedConnection connection) => _firewall.LoseAsync(connection);
 
     /// <summary>Begins a fault, which lasts until <see cref="ResetAsync"/>.</summary>
     public async Task BreakAsync(Fault fault, IReadOnlyList<LifeRun> victims)
@@ -72,6 +92,7 @@ internal sealed class LifeNetwork : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await using (Servers)
+        await using (_sidecars)
             await _database.DisposeAsync();
     }
 }

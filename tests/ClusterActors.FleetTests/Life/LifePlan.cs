@@ -23,6 +23,9 @@ internal enum Fault
 
     /// <summary>The victim makes so many reads together that their replies take longer than a lease.</summary>
     Burst,
+
+    /// <summary>The victim loses two of the connections that it has dialed, and keeps the others. It needs proxies.</summary>
+    LostConnections,
 }
 
 /// <summary>How the nodes that have ended start again. A voter always stays the same, because any change would need an operator.</summary>
@@ -65,6 +68,9 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
     /// <summary>With a secret, the links use TLS, and the members another transport.</summary>
     public bool HasSecret => Seed % 3 != 1;
 
+    /// <summary>Whether the nodes have <see cref="Sidecars"/> when they run in a <see cref="LifeNetwork"/>.</summary>
+    public bool HasProxies => Seed % 7 >= 5;
+
     public static IEnumerable<int> SelectedSeeds(int defaultCount) =>
         Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_SEEDS")?.Split(',').Select(seed => int.Parse(seed, null)) ?? Enumerable.Range(1, defaultCount);
 
@@ -103,7 +109,7 @@ internal sealed record LifePlan(int Seed, bool IsOnPostgreSql, bool HasHubs, IRe
                 var seconds = fault switch
                 {
                     Fault.ClosedAkkaPort or Fault.ClosedClusterPort => random.Next(20, 30),
-                    Fault.ForgottenConnections or Fault.Burst => 0,
+                    Fault.ForgottenConnections or Fault.LostConnections or Fault.Burst => 0,
                     _ => random.GetItems([3, 8, 12, 20, 35], 1)[0],
                 };
                 int[] victims = [.. Enumerable.Range(first, count).Select(index => index % Roles.Count)];

@@ -14,7 +14,7 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
 
     private readonly LifeJournal _journal = new();
 
-    public static TheoryData<int> Seeds => [.. LifePlan.SelectedSeeds(defaultCount: 4)];
+    public static TheoryData<int> Seeds => [.. LifePlan.SelectedSeeds(defaultCount: 6)];
 
     [SkippableTheory]
     [MemberData(nameof(Seeds))]
@@ -36,14 +36,20 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
         }
     }
 
-    private static Fault[] SelectedFaults() => Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_FAULTS") is { Length: > 0 } names
-        ? [.. names.Split(',').Select(Enum.Parse<Fault>)]
-        : [.. Enum.GetValues<Fault>().Except([Fault.KillDuringStop, Fault.FreezeDuringStop])];
+    private static Fault[] SelectedFaults(LifePlan plan)
+    {
+        var faults = Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_FAULTS") is { Length: > 0 } names
+            ? names.Split(',').Select(Enum.Parse<Fault>)
+            : Enum.GetValues<Fault>().Except([Fault.KillDuringStop, Fault.FreezeDuringStop]);
+        Fault[] possible = [.. faults.Where(fault => fault != Fault.LostConnections || plan.HasProxies)];
+        Skip.If(possible.Length == 0, "the selected fault needs a seed with proxies");
+        return possible;
+    }
 
     /// <summary>Returns one round of the selected faults, or as many episodes as begin within the selected time.</summary>
     private static IEnumerable<Episode> EpisodesOf(LifePlan plan)
     {
-        var (faults, age) = (SelectedFaults(), Stopwatch.StartNew());
+        var (faults, age) = (SelectedFaults(plan), Stopwatch.StartNew());
         return Environment.GetEnvironmentVariable("CLUSTERACTORS_LIFE_MINUTES") is { Length: > 0 } minutes
             ? plan.Rounds(faults).TakeWhile(_ => age.Elapsed.TotalMinutes < int.Parse(minutes, null))
             : plan.Rounds(faults).Take(faults.Length);
@@ -51,9 +57,9 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
 
     private async Task LiveAsync(LifePlan plan)
     {
-        _journal.Step($"{plan}");
-        var episodes = EpisodesOf(plan);
-        await using var network = await LifeNetwork.CreateAsync(plan);
+        _journal.Step($"{plan}{(plan.HasProxies ? ", behind proxies" : "")}");
+        var (episodes, random) = (EpisodesOf(plan), new Random(plan.Seed));
+        await using var network = await LifeNetwork.CreateAsync(plan, plan.HasProxies);
         await using var fleet = new LifeFleet(plan, plan.IsOnPostgreSql ? await network.StartDatabaseAsync() : null, _journal, network.Servers);
         await using var load = new LifeLoad(fleet, _journal) { Pause = TimeSpan.FromMilliseconds(400), HasLatecomers = true };
         await using var visitors = new LifeVisitors(fleet, network.Servers, _journal);
@@ -90,6 +96,12 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
                 return;
             }
 
+            if (episode.Fault == Fault.LostConnections)
+            {
+                await LoseConnectionsAsync(network, victims[0], random);
+                return;
+            }
+
             await network.BreakAsync(episode.Fault, victims);
             await Task.Delay(episode.Absence);
 
@@ -102,6 +114,17 @@ public sealed class NetworkLifeSpecs(ITestOutputHelper output)
             }
 
             await network.ResetAsync();
+        }
+    }
+
+    // The loss of all connections would remove the member, which replaces even those that notice nothing themselves.
+    private async Task LoseConnectionsAsync(LifeNetwork network, LifeRun victim, Random random)
+    {
+        var dialed = (await network.ListConnectionsAsync()).FindAll(connection => connection.Server == victim.Index);
+        foreach (var connection in new[] { dialed[0], dialed[random.Next(1, dialed.Count)] })
+        {
+            _journal.Step($"  lost {connection}");
+            await network.LoseAsync(connection);
         }
     }
 
