@@ -20,6 +20,9 @@ namespace ClusterActors.Manager.Links;
 /// </summary>
 internal sealed class DialedLinkActor : DialedActor
 {
+    /// <summary>The link carries no reports, so it must ping its peer to notice a loss.</summary>
+    public sealed record PingWhenIdle : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     // At this many unanswered commands, reading pauses and further ones wait in the socket.
     private const int MaxUnanswered = 16;
 
@@ -43,7 +46,7 @@ internal sealed class DialedLinkActor : DialedActor
 
     public DialedLinkActor(
         Connection connection, GatewaySettings settings, DialProtocol protocol, HandshakeRequest request, IActorRef dialer, IActorRef? authority, string name)
-        : base(connection, settings, request, "the manager", dialer)
+        : base(connection, settings with { IdleTimeout = settings.LinkTimeout, PingAfter = null }, request, "the manager", dialer)
     {
         _leadership = authority;
         _manager = name;
@@ -64,7 +67,9 @@ internal sealed class DialedLinkActor : DialedActor
 
     protected override bool IsBusy => _pendingReplies.Count > 0;
 
-    // The manager replies to every report, so no ping is needed to detect silence.
+    protected override bool ReadsWhileBusy => _pendingReplies.Count < MaxUnanswered;
+
+    // The manager replies to every report, so pings begin only with PingWhenIdle.
     protected override bool ProbesIdle => false;
 
     protected override void OnAnswered(HandshakeResponse response)
@@ -97,6 +102,13 @@ internal sealed class DialedLinkActor : DialedActor
             base.OnDeadline();
     }
 
+    protected override void OnSilent()
+    {
+        // A ping would replace the deadline of the awaited reply.
+        if (!_awaitsAnswer)
+            base.OnSilent();
+    }
+
     protected override bool MayRead() => base.MayRead() && _pendingReplies.Count < MaxUnanswered;
 
     protected override void OnReadEnd()
@@ -112,6 +124,11 @@ internal sealed class DialedLinkActor : DialedActor
             case LinkEvents.SendReport send:
                 if (IsOpen && !Connection.IsClosing && Connection.PendingOutput < MaxPendingBytes)
                     Send(send.Report);
+                break;
+            case PingWhenIdle:
+                // A CshBBrain server fails on a ping (PROTOCOL.md section 5).
+                if (!_toCshBBrain)
+                    Connection.SetIdleLimit(Settings.LinkTimeout / 2);
                 break;
             case LinkEvents.Ask ask:
                 Ask(ask);

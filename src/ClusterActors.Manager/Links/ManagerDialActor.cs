@@ -100,6 +100,10 @@ internal sealed class ManagerDialActor : PartActor
                 _reports = true;
                 Context.Parent.Tell(new GatewayEvents.ManagerLinked(_address) { IsCshBBrain = _isCshBBrain });
                 break;
+            case GatewayCommands.StopReporting:
+                _reports = false;
+                _link.Tell(new DialedLinkActor.PingWhenIdle());
+                break;
             case LinkEvents.Ask:
                 _link.Tell(message);
                 break;
@@ -198,10 +202,13 @@ internal sealed class ManagerDialActor : PartActor
         _link = opened.Link;
         _linkedAt = _options.Time.GetTimestamp();
         _lastFailure = null;
+        var carriesReports = _reports && _settings.IsWorker;
+        if (!carriesReports)
+            _link.Tell(new DialedLinkActor.PingWhenIdle());
         Log.Log(
             _isRepeating ? LogLevel.DebugLevel : LogLevel.InfoLevel,
             null,
-            _reports && _settings.IsWorker ? "Reporting to the manager at {Manager}{Kind}" : "Linked to {Manager}{Kind}",
+            carriesReports ? "Reporting to the manager at {Manager}{Kind}" : "Linked to {Manager}{Kind}",
             _address,
             opened.IsCshBBrain ? ", an existing CshBBrain server: it gets the parameters it knows" : "");
         _isCshBBrain = opened.IsCshBBrain;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ClusterActors.Actors.Tests.Harness;
 using Microsoft.Extensions.Time.Testing;
 
@@ -137,6 +138,38 @@ public sealed class DialSpecs
         Assert.Equal((1001, "the manager sent nothing for 1 s"), (last.CloseCode, last.CloseReason));
         using var next = await manager.LinkAsync();
         await ManagerStub.TakeReportAsync(next);
+    }
+
+    [Theory]
+    [Trait("Category", "Slow")]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_link_without_reports_is_pinged_and_redialed_when_the_pongs_stop(bool isBetweenManagers)
+    {
+        using var manager = new ManagerStub();
+        using var voter = new ManagerStub();
+        var own = FreePort.Next();
+        await using var node = await (isBetweenManagers
+            ? TestNode.StartManagerAsync($"""clustersPort = {own}, clustersServer = ["127.0.0.1:{own}", "127.0.0.1:{voter.Port}"], links.timeout = 3s""")
+            : TestNode.StartWorkerAsync([manager.Port], $"""clustersWitness = ["127.0.0.1:{voter.Port}"], links.timeout = 3s"""));
+        using var link = await voter.LinkAsync();
+
+        // The second ping shows that the pong has kept the link open.
+        Assert.Equal(Wire.PingOpcode, (await ReadControlFrameAsync()).Opcode);
+        await link.SendAsync(Wire.Frame(Wire.PongOpcode, []));
+        Assert.Equal(Wire.PingOpcode, (await ReadControlFrameAsync()).Opcode);
+
+        var last = await ReadControlFrameAsync();
+        Assert.Equal((1001, "nothing received for 3 s"), (last.CloseCode, last.CloseReason));
+        using var next = await voter.LinkAsync();
+
+        async Task<Frame> ReadControlFrameAsync()
+        {
+            var (frame, waited) = (await link.ReadAsync(), Stopwatch.StartNew());
+            while (frame.Opcode == Wire.TextOpcode && waited.Elapsed < Eventually.Limit)
+                frame = await link.ReadAsync();
+            return frame;
+        }
     }
 
     [Fact]
