@@ -13,13 +13,16 @@ public sealed class ConnectionLimit(int limit)
     private long _total;
 
     /// <summary>The number of connection slots.</summary>
-    public int Limit { get; internal set; } = limit;
+    public int Limit { get => CurrentLimit?.Invoke() ?? field; internal set; } = limit;
 
     /// <summary>The number of slots in use.</summary>
     public int Taken => Volatile.Read(ref _usedSlots);
 
     /// <summary>The number of slots acquired since the start.</summary>
     public long Total => Volatile.Read(ref _total);
+
+    /// <summary>Overrides the value of <see cref="Limit"/> if that can change without notice.</summary>
+    internal Func<int>? CurrentLimit { get; init; }
 
     /// <summary>Finds dead connections when all slots are in use; null disables the check.</summary>
     internal IdleConnectionProbe? IdleProbe { get; init; }

@@ -67,15 +67,16 @@ internal sealed class WorkerFeature : INodeFeature
     private static void CreateHost(NodeContext node)
     {
         var (system, settings, loops, time) = (node.System, node.Settings, node.Loops, node.Time);
-        var clients = new ConnectionLimit(DescriptorLimit.ClientSlots(settings))
+        var clients = new ConnectionLimit(settings.Worker.MaxClientCount)
         {
+            // An operator can raise the descriptor limit of a running process with prlimit.
+            CurrentLimit = () => DescriptorLimit.ClientSlots(node.Live.Current),
             IdleProbe = new IdleConnectionProbe(loops, time),
             NewConnections = ToNewcomers(settings.Worker.Limits, loops, time),
         };
         node.Live.Changed += (_, next) =>
         {
             var limits = next.Worker.Limits;
-            clients.Limit = DescriptorLimit.ClientSlots(next);
             clients.NewConnections ??= ToNewcomers(limits, loops, time);
             clients.NewConnections?.Change(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond);
             loops.TellConnections(new FramedActor.SettingsChanged());

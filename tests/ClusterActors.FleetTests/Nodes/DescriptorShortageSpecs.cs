@@ -64,6 +64,19 @@ public sealed class DescriptorShortageSpecs
         }
     }
 
+    [SkippableFact]
+    public async Task The_capacity_follows_the_limit_of_a_running_process()
+    {
+        await using var node = await StartAsync(1024, "clustersRole=3", "clustersServer=[]");
+
+        // Only a privileged process may raise the hard limit, so this changes the soft one.
+        foreach (var limit in new[] { 800, 1024 })
+        {
+            Assert.Equal(0, (await Tools.RunAsync("prlimit", "/", $"--pid={node.Id}", $"--nofile={limit}:")).ExitCode);
+            await ReportsCapacityAsync(node, limit - 500);
+        }
+    }
+
     private static Task<NodeProcess> StartAsync(int limit, params string[] settings) => NodeProcess.ReadyAsync(NodeProcess.StartWithin(
         ["prlimit", $"--nofile={limit}"], NodeProcess.Call(["node=worker", "host=127.0.0.1", "port=[0]", "clustersPort=0", .. settings])));
 
