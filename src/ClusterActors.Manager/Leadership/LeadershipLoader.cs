@@ -32,7 +32,7 @@ internal static class LeadershipLoader
     }
 
     /// <summary>
-    /// Reads the files. A damaged file is logged, and its content is never guessed. A damaged ballot is set aside.
+    /// Reads the files. A damaged file is logged, and its content is never guessed. A corrupt ballot is set aside.
     /// </summary>
     private static LeadershipStart Of(LeadershipOptions options, LeadershipCommands.Open open, ILoggingAdapter log)
     {
@@ -42,9 +42,11 @@ internal static class LeadershipLoader
         {
             log.Error(
                 "The ballot {File} cannot be used: {Reason}. This server does not vote until you run 'readmit {Node}' (or force-authority, "
-                    + "if there are fewer than two other voters). The damaged file is kept in the same directory.",
+                    + "if there are fewer than two other voters).",
                 options.Ballots.FilePath, damagedBallot.Reason, options.Node);
-            if (!damagedBallot.IsUnreadable)
+            if (damagedBallot.IsUnreadable)
+                log.Warning("The ballot {File} is not set aside, so the next write of a ballot overwrites it", options.Ballots.FilePath);
+            else
                 SetAside(options.Ballots, log);
         }
 
