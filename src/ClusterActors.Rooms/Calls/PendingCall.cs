@@ -189,6 +189,8 @@ internal abstract class PendingCall : IRoomReplyTarget
             _announcedOn = null;
         if (reply is { Status: RoomStatus.InProgress, Json: [_, ..] push })
             (_body as WatchRequest)?.OnPush?.Invoke(push);
+        if (Volatile.Read(ref _unaccounted) == Ended)
+            return;
         if (reply.MayHaveEffects && !_isQuery)
             _hasNestedEffects = true;
 
