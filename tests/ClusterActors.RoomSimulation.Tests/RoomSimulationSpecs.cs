@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.RoomSimulation.Tests;
 
@@ -22,6 +24,21 @@ public class RoomSimulationSpecs
 
         Assert.Contains("fault: ", alone.Output, StringComparison.Ordinal);
         Assert.EndsWith(alone.Output, afterOthers.Output, StringComparison.Ordinal);
+    }
+
+    /// <remarks>Any change to the order of steps changes this recording. It serves refactorings, which must keep it.</remarks>
+    [Theory]
+    [InlineData(3)]
+    [InlineData(6)]
+    [InlineData(7)]
+    public async Task A_seed_makes_the_recorded_attempts_with_the_recorded_outcomes(int seed)
+    {
+        Skip.IfNot(OperatingSystem.IsLinux() && Environment.Version.Major == 10, "needs Linux and .NET 10, whose order of steps is recorded");
+        var history = (await RunAsync($"{seed}")).Output.TrimEnd().Split('\n');
+
+        string[] trace = [.. history.Where(line => Regex.IsMatch(line, "  call: | The call | answers ")).Take(150), history[^1]];
+
+        Recording.Compare($"tests/ClusterActors.RoomSimulation.Tests/Recordings/seed-{seed}.txt", string.Join('\n', trace));
     }
 
     [Fact]

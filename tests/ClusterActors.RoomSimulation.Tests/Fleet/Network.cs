@@ -33,13 +33,19 @@ internal sealed class Network(World world)
             if (Marking is { } marking && reply is { IsRecorded: true, Json.Length: > 1024 } && World.Ambushes.Chooses(Moment.ReplyOfMarkedCall))
                 World.Ambushes.DelayPastMove(Moment.ReplyOfMarkedCall, marking, Carry);
             else if (From == Caller)
-                Target.OnReply(reply);
+                Deliver(reply);
             else if (Watched is { } room && reply.Json.AsSpan().IndexOf("forbidden"u8) >= 0 && World.Ambushes.Chooses(Moment.DenialOfWatch))
                 World.Ambushes.Begin(Moment.DenialOfWatch, From, room, Carry);
             else
                 Carry();
 
-            void Carry() => World.Network.Carry(From, Caller, World.Network.Copy(reply), Target.OnReply);
+            void Carry() => World.Network.Carry(From, Caller, World.Network.Copy(reply), Deliver);
+        }
+
+        private void Deliver(RoomReply reply)
+        {
+            World.Journal.Note($"call: {Caller} gets {reply.Status}{(reply.IsRecorded ? ", recorded," : "")} for #{reply.Id.Sequence}");
+            Target!.OnReply(reply);
         }
     }
 
@@ -49,6 +55,8 @@ internal sealed class Network(World world)
     {
         if (caller.IsDead)
             return;
+
+        world.Journal.Note($"call: {caller} {(request.IsResend ? "resends" : "sends")} #{request.Id.Sequence}, {request.Body.Name} to {request.Room}");
 
         // Some feeds use up their credit quickly, and some have none, as with an instance of version 0.10.
         if (request.Body is WatchRequest { Poll: var poll } watch && (poll.Feed & 3) is < 2 and var kind)

@@ -14,24 +14,36 @@ using ClusterActors.Worker.Clients.Dispatch;
 namespace ClusterActors.Worker.Tests.Clients.Ending;
 
 /// <summary>
-/// Takes a client's connection through orders of events, checks the properties of its end, and compares the traces with the hashes in
-/// <c>traces.sha256</c>. Each order runs twice: the remaining calls either complete at once, or hang until they are cancelled.
+/// Takes a client's connection through orders of events, checks the properties of its end, and compares the traces with recordings: the short ones
+/// as text, and the others as hashes. Each order runs twice: the remaining calls either complete at once, or hang until they are cancelled.
 /// </summary>
 /// <remarks>
-/// To see a difference, set <c>CLUSTERACTORS_TRACES</c> to an empty folder, and run the test before and after your change. Then compare
+/// To see a difference behind a hash, set <c>CLUSTERACTORS_TRACES</c> to an empty folder, and run the test before and after your change. Then compare
 /// the two folders with <c>diff -r -U12</c>. To accept it, run the default and the slow tests, and put the output of <c>sha256sum *</c>
 /// in that folder into <c>traces.sha256</c>.
 /// </remarks>
 public sealed class EndTraceSpecs
 {
     private const string FolderVariable = "CLUSTERACTORS_TRACES";
+    private const string Folder = "tests/ClusterActors.Worker.Tests/Clients/Ending";
 
     private static readonly Event[] All = Enum.GetValues<Event>();
     private static readonly Event[] Common = [.. All.Where(what => what <= Event.Deadline)];
 
-    private static readonly string[] Recorded = File.ReadAllLines(Repository.PathOf("tests/ClusterActors.Worker.Tests/Clients/Ending/traces.sha256"));
+    private static readonly string[] Recorded = File.ReadAllLines(Repository.PathOf($"{Folder}/traces.sha256"));
 
     public static TheoryData<bool, Dispatcher> Clients { get; } = CombineClients();
+
+    [Theory]
+    [MemberData(nameof(Clients))]
+    public async Task Every_order_of_two_common_events_has_the_recorded_text(bool isWebSocket, Dispatcher dispatcher)
+    {
+        await using var traces = new StringWriter();
+
+        await RunAsync(isWebSocket, dispatcher, runs => runs.RunEveryOrderAsync([], 2), traces);
+
+        Recording.Compare($"{Folder}/Recordings/{NameOf("two", isWebSocket, dispatcher)}", traces.ToString());
+    }
 
     [Theory]
     [MemberData(nameof(Clients))]
@@ -67,31 +79,39 @@ public sealed class EndTraceSpecs
         return clients;
     }
 
+    private static string NameOf(string orders, bool isWebSocket, Dispatcher dispatcher) => $"{orders}-{(isWebSocket ? "WebSocket" : "raw")}-{dispatcher}.txt";
+
     private static async Task CompareAsync(string orders, bool isWebSocket, Dispatcher dispatcher, Func<Runs, Task> script)
+    {
+        var name = NameOf(orders, isWebSocket, dispatcher);
+        var folder = Environment.GetEnvironmentVariable(FolderVariable);
+        using var hash = SHA256.Create();
+        var file = folder is null ? Stream.Null : File.Create(Path.Combine(folder, name));
+        await using var traces = new StreamWriter(new CryptoStream(file, hash, CryptoStreamMode.Write), new UTF8Encoding(false), 64 * 1024);
+
+        await RunAsync(isWebSocket, dispatcher, script, traces);
+
+        traces.Close();
+        Assert.True(
+            Recorded.Contains($"{Convert.ToHexStringLower(hash.Hash!)}  {name}"),
+            $"The traces {name} differ from the recording. Set {FolderVariable} to see the difference, as {nameof(EndTraceSpecs)} describes.");
+    }
+
+    private static async Task RunAsync(bool isWebSocket, Dispatcher dispatcher, Func<Runs, Task> script, TextWriter traces)
     {
         // A connection needs a socket for its addresses only, so all share one.
         using var port = TcpPort.Open();
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port.Port));
         using var peer = await port.AcceptAsync();
-
-        var name = $"{orders}-{(isWebSocket ? "WebSocket" : "raw")}-{dispatcher}.txt";
-        var folder = Environment.GetEnvironmentVariable(FolderVariable);
-        using var hash = SHA256.Create();
         var system = ActorSystem.Create("ending", "akka { loglevel = OFF, stdout-loglevel = OFF, log-dead-letters = off }");
         using var loop = new ScriptedLoop();
-        var file = folder is null ? Stream.Null : File.Create(Path.Combine(folder, name));
-        await using var traces = new StreamWriter(new CryptoStream(file, hash, CryptoStreamMode.Write), new UTF8Encoding(false), 64 * 1024);
         var runs = new Runs(loop, CreateContext(system, loop), socket, isWebSocket, dispatcher, traces);
 
         await loop.RunAsync(system, () => script(runs));
 
-        traces.Close();
         var violations = runs.Violations;
         Assert.True(violations.Count == 0, $"{violations.Count} orders violate a property. The shortest:\n{violations.MinBy(text => text.Length)}");
-        Assert.True(
-            Recorded.Contains($"{Convert.ToHexStringLower(hash.Hash!)}  {name}"),
-            $"The traces {name} differ from the recording. Set {FolderVariable} to see the difference, as {nameof(EndTraceSpecs)} describes.");
     }
 
     // Each client replaces the parts that are null here.
