@@ -19,6 +19,9 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     private const int UserTimeout = 18;
     private const int NotSentLowWater = 25;
 
+    // Linux would retransmit for 15 minutes.
+    private const int LostInputMilliseconds = 60_000;
+
     private readonly FleetAssociation _association;
     private readonly IActorRef _owner;
     private readonly ILoggingAdapter _log;
@@ -43,23 +46,16 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
 
     public bool HasRoom => Volatile.Read(ref _queuedBytes) < HighWaterBytes;
 
-    /// <summary>Keeps the backlog out of the socket. If the peer sends no confirmations, it also limits Linux's 15 minutes of retransmissions.</summary>
-    public static void Configure(Socket socket, bool isConfirmed)
+    /// <summary>Keeps the backlog out of a dialed socket. If the peer sends no confirmations, the acknowledgements of TCP take their place.</summary>
+    public static void ConfigureSender(Socket socket, bool isConfirmed)
     {
-        if (!OperatingSystem.IsLinux())
-            return;
-        try
-        {
-            var milliseconds = (int)(Confirmations.LossTicks * Confirmations.Interval).TotalMilliseconds;
-            if (!isConfirmed)
-                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, BitConverter.GetBytes(milliseconds));
-            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(HighWaterBytes));
-        }
-        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
-        {
-            // A sandbox such as gVisor may lack an option. The connection works without it.
-        }
+        TrySet(socket, NotSentLowWater, HighWaterBytes);
+        if (!isConfirmed)
+            TrySet(socket, UserTimeout, (int)(Confirmations.LossTicks * Confirmations.Interval).TotalMilliseconds);
     }
+
+    /// <summary>Limits how long an accepted socket outlives its loss. Its unacknowledged confirmations suspend TCP's keep-alive.</summary>
+    public static void ConfigureReceiver(Socket socket) => TrySet(socket, UserTimeout, LostInputMilliseconds);
 
     public void Send(byte[] message)
     {
@@ -83,6 +79,19 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
         }
     }
 
+    private static void TrySet(Socket socket, int option, int value)
+    {
+        try
+        {
+            if (OperatingSystem.IsLinux())
+                socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, option, BitConverter.GetBytes(value));
+        }
+        catch (Exception failure) when (failure is SocketException or ObjectDisposedException)
+        {
+            // A sandbox such as gVisor may lack an option. The connection works without it.
+        }
+    }
+
     private void CheckConfirmations()
     {
         _silence = _silence.Tick(Interlocked.Exchange(ref _hasConfirmation, false), Volatile.Read(ref _sentBytes) > Volatile.Read(ref _confirmedBytes));
@@ -90,7 +99,7 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
             return;
         _association.Abort();
         _log.Warning(
-            "Replacing the connection for calls to {Remote}, which has confirmed nothing for {Seconds} s. Check that node, and any firewall or proxy on the way",
+            "Replacing the connection for calls to {Remote}, which has confirmed nothing for {Seconds} s. Check that node, and firewalls or proxies",
             _association.RemoteAddress,
             (int)(_silence.SilentTicks * Confirmations.Interval).TotalSeconds);
     }
@@ -128,11 +137,12 @@ internal sealed class BulkInput(FleetAssociation association, IActorRef receiver
 
     private void Confirm()
     {
-        _confirmed = _confirmed.Tick(association.ReceivedBytes);
-        if (!_confirmed.IsDue)
+        var (received, now) = (association.ReceivedBytes, TimeSpan.FromMilliseconds(Environment.TickCount64));
+        if (!_confirmed.IsOutdated(received, now))
             return;
+        _confirmed = new(received, now);
         var message = new byte[sizeof(long)];
-        BinaryPrimitives.WriteInt64LittleEndian(message, _confirmed.Confirmed);
+        BinaryPrimitives.WriteInt64LittleEndian(message, received);
         association.Write(UnsafeByteOperations.UnsafeWrap(message));
     }
 

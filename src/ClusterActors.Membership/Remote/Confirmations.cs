@@ -4,21 +4,18 @@ namespace ClusterActors.Membership.Remote;
 /// Decides when the receiver of a <see cref="BulkConnection"/> confirms, and when the sender gives the connection up. A confirmation has the
 /// number of bytes that have arrived. The acknowledgements of TCP cannot replace it, because they can come from a proxy.
 /// </summary>
-/// <remarks>Both ends count ticks instead of time, so a pause of their own process counts as one tick.</remarks>
 internal static class Confirmations
 {
-    /// <summary>The state of the receiving end.</summary>
-    /// <param name="Confirmed">The number of bytes in its last confirmation.</param>
-    /// <param name="QuietTicks">The ticks since then.</param>
-    public readonly record struct Receiver(long Confirmed, int QuietTicks)
+    /// <summary>The last confirmation of the receiving end.</summary>
+    /// <param name="Bytes">Its number of bytes.</param>
+    /// <param name="At">Its time on a monotonic clock.</param>
+    public readonly record struct Receiver(long Bytes, TimeSpan At)
     {
-        /// <summary>Whether to confirm in this tick.</summary>
-        public bool IsDue => QuietTicks == 0;
-
-        public Receiver Tick(long received) => received != Confirmed || QuietTicks + 1 >= IdleTicks ? new(received, 0) : new(received, QuietTicks + 1);
+        /// <summary>Whether to confirm again. That depends on time, so that pauses of the receiver do not add up.</summary>
+        public bool IsOutdated(long received, TimeSpan now) => received != Bytes || now - At >= IdleTicks * Interval;
     }
 
-    /// <summary>The state of the sending end.</summary>
+    /// <summary>The state of the sending end. It counts ticks instead of time, so a pause of its own process counts as one tick.</summary>
     /// <param name="SilentTicks">The ticks since the last confirmation.</param>
     /// <param name="WaitingTicks">Those of them in which bytes were unconfirmed.</param>
     public readonly record struct Sender(int SilentTicks, int WaitingTicks)

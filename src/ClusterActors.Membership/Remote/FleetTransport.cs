@@ -165,7 +165,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
                 var (stream, options) = (new SslStream(socket), isBulk ? identity.BulkClient : identity.Client);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(options, limit.Token)).ConfigureAwait(false);
                 if (isBulk)
-                    BulkConnection.Configure(connected, FleetIdentity.IsConfirmed(stream));
+                    BulkConnection.ConfigureSender(connected, FleetIdentity.IsConfirmed(stream));
                 if (FleetIdentity.IsBulk(stream) == isBulk)
                     return Open(socket, stream, identity, remoteAddress);
                 await stream.DisposeAsync().ConfigureAwait(false);
@@ -242,6 +242,8 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
             if (!ReleaseSlot(slot, socket))
                 return; // a newer connection has evicted and closed this one
             var isBulk = FleetIdentity.IsBulk(stream);
+            if (FleetIdentity.IsConfirmed(stream))
+                BulkConnection.ConfigureReceiver(accepted);
             var association = Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port));
             if (isBulk)
                 new BulkInput(association, await _bulkReceiver.Task.ConfigureAwait(false)).Start();

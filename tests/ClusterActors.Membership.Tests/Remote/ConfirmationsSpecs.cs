@@ -7,6 +7,7 @@ public class ConfirmationsSpecs
 {
     private Confirmations.Sender _sender;
     private Confirmations.Receiver _receiver;
+    private TimeSpan _now;
     private long _sent;
     private long _received;
     private long _confirmed;
@@ -38,6 +39,13 @@ public class ConfirmationsSpecs
     }
 
     [Fact]
+    public void Repeated_pauses_of_an_idle_receiver_are_no_loss()
+    {
+        for (var tick = 0; tick < 2000; tick++)
+            Assert.False(Tick(bytes: 0, isReceiverPaused: tick % Confirmations.LossTicks > 1));
+    }
+
+    [Fact]
     public void A_message_that_is_lost_behind_a_confirmed_one_is_noticed_after_10_seconds()
     {
         _sent = 200;
@@ -53,13 +61,16 @@ public class ConfirmationsSpecs
         Enumerable.Range(1, 1000).First(_ => Tick(bytes: 0, isBroken: true)) * Confirmations.Interval.TotalSeconds;
 
     /// <returns>Whether the sender gives the connection up.</returns>
-    private bool Tick(int bytes, bool isBroken = false)
+    private bool Tick(int bytes, bool isBroken = false, bool isReceiverPaused = false)
     {
         _received = Math.Min(_received + bytes, _sent);
-        _receiver = _receiver.Tick(_received);
-        var arrives = _receiver.IsDue && !isBroken;
+        _now += Confirmations.Interval;
+        var confirms = !isReceiverPaused && _receiver.IsOutdated(_received, _now);
+        if (confirms)
+            _receiver = new(_received, _now);
+        var arrives = confirms && !isBroken;
         if (arrives)
-            (_confirmed, _confirmations) = (_receiver.Confirmed, _confirmations + 1);
+            (_confirmed, _confirmations) = (_receiver.Bytes, _confirmations + 1);
         _sender = _sender.Tick(arrives, _sent > _confirmed);
         return _sender.IsLost;
     }
