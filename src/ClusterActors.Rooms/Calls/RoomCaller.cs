@@ -31,7 +31,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 
     private readonly PendingCall?[] _slots = new PendingCall?[Slots];
 
-    // Marks the blocks of slots that may have a call. A sweep reads only those, because the whole table has a megabyte.
+    // Flags the blocks of slots that may have a call. A sweep reads only those, because the whole table has a megabyte.
     private readonly bool[] _usedBlocks = new bool[Slots / BlockSlots];
     private readonly long _id = Random.Shared.NextInt64();
     private readonly RoomTypes _types;
@@ -78,16 +78,16 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         if (TakeSlot(pending) is { } problem)
             pending.Fail(RoomError.Overloaded, problem);
         else
-            Begin(pending, call, cancellation);
+            Begin(pending, cancellation);
         return pending.Task;
     }
 
     /// <summary>Gives the slot of a call that has ended to its successor. The keys of its nested calls belong to that slot.</summary>
-    public void Restart(PendingCall ended, PendingCall next, in OutgoingCall call, CancellationToken cancellation)
+    public void Restart(PendingCall ended, PendingCall next, CancellationToken cancellation)
     {
         next.Slot = ended.Slot;
         Interlocked.Exchange(ref _slots[next.Slot], next);
-        Begin(next, call, cancellation);
+        Begin(next, cancellation);
     }
 
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
@@ -145,7 +145,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     public void ResendAll()
     {
         foreach (var call in _slots)
-            call?.MakeAttemptDue();
+            call?.OnWorkerLost();
         ScheduleSweep();
     }
 
@@ -192,7 +192,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 
     private PendingCall? Find(RoomCallId id) => (uint)id.Slot < Slots && Volatile.Read(ref _slots[id.Slot]) is { } call && call.Request?.Id == id ? call : null;
 
-    private void Begin(PendingCall pending, in OutgoingCall call, CancellationToken cancellation)
+    private void Begin(PendingCall pending, CancellationToken cancellation)
     {
         if (_isStopped)
         {
@@ -200,7 +200,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
             return;
         }
 
-        pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), call, cancellation);
+        pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), cancellation);
         ScheduleSweep();
     }
 
@@ -232,10 +232,10 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         var now = Clock.Uptime;
         var found = false;
         var isUrgent = false;
-        PendingCall? overdue = null;
+        (PendingCall? Call, long Since) overdue = (null, now);
         for (var block = 0; block < _usedBlocks.Length; block++)
         {
-            // The mark is cleared first, so a call that this sweep misses sets it again.
+            // The flag is cleared first, so a call that this sweep misses sets it again.
             if (!_usedBlocks[block] || !Interlocked.Exchange(ref _usedBlocks[block], false))
                 continue;
             foreach (var call in _slots.AsSpan(block * BlockSlots, BlockSlots))
@@ -243,14 +243,13 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
                 if (call is null)
                     continue;
                 _usedBlocks[block] = found = true;
-                call.OnTick(now);
+                if (call.OnTick(now) is { } lastResortAt && lastResortAt < overdue.Since)
+                    overdue = (call, lastResortAt);
                 isUrgent |= !call.IsHeld;
-                if (call.LastResortAt < Math.Min(now, overdue?.LastResortAt ?? now))
-                    overdue = call;
             }
         }
 
-        ResendAsLastResort(overdue, now);
+        ResendAsLastResort(overdue.Call, now);
         if (isUrgent)
             ScheduleSweep();
         else if (found)

@@ -53,7 +53,7 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
             RequestWrite();
     }
 
-    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend gets one unless it is a query; see <see cref="PendingCall"/>.</summary>
+    /// <summary>Replies with the outcome of a call, and adds its receipt (R8). A resend gets one unless it is a query; see <see cref="CallState"/>.</summary>
     public void Answer(RoomRequest request, RoomReply reply, bool changesRecord, long started = 0)
     {
         reply = request.WithEffects(reply);
