@@ -20,7 +20,7 @@ internal sealed class GuestRoomsActor(GuestRoomsActor.Worker worker) : UntypedAc
     /// <param name="RoomProps">Returns the props of a room.</param>
     /// <param name="Link">Returns the replies.</param>
     /// <param name="MustMove">Whether the rooms of a type should go to another worker now.</param>
-    public sealed record Worker(TimeProvider Clock, IRoomParent Parent, Func<IRoomParent, Props> RoomProps, LinkOutbox Link, Func<string, bool> MustMove);
+    public sealed record Worker(TimeProvider Clock, IRoomParent Parent, Func<IRoomParent, Props> RoomProps, RoomLinkOutbox Link, Func<string, bool> MustMove);
 
     /// <summary>Stops all guests for good, and completes the task when they have stopped.</summary>
     public sealed record StopAll(TaskCompletionSource Done) : INoSerializationVerificationNeeded;

@@ -279,11 +279,11 @@ internal sealed class RoomSerializer(ExtendedActorSystem system) : SerializerWit
 
     public override int Identifier => 9392;
 
-    public override string Manifest(object o) => o switch { LinkBatch => Batch, GuestEnvelope => Guest, _ => Single };
+    public override string Manifest(object o) => o switch { RoomLinkBatch => Batch, GuestEnvelope => Guest, _ => Single };
 
     public override byte[] ToBinary(object obj)
     {
-        if (obj is LinkBatch batch)
+        if (obj is RoomLinkBatch batch)
             return batch.Bytes;
         if (obj is GuestEnvelope envelope)
             return envelope.ToBytes();
@@ -295,7 +295,7 @@ internal sealed class RoomSerializer(ExtendedActorSystem system) : SerializerWit
 
     public override object FromBinary(byte[] bytes, string manifest) => manifest switch
     {
-        Batch => new LinkBatch(bytes),
+        Batch => new RoomLinkBatch(bytes),
         Guest => GuestEnvelope.Read(bytes),
         Single when RoomCodec.Read(bytes, sender: null) is [RoutedRequest routed] => routed,
         _ => throw new SerializationException($"The room message '{manifest}' of {bytes.Length} bytes is unknown or malformed."),

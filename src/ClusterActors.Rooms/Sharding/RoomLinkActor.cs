@@ -21,11 +21,11 @@ namespace ClusterActors.Rooms.Sharding;
 /// as one batch. The receiver passes the requests to its own region, which forwards them if the shard has moved.
 /// </para>
 /// <para>
-/// Items gather in the <see cref="LinkOutbox"/> while other work is ready to run, and for a <see cref="Beat"/> while the CPU is short. Batches
+/// Items gather in the <see cref="RoomLinkOutbox"/> while other work is ready to run, and for a <see cref="Beat"/> while the CPU is short. Batches
 /// therefore grow with the load, and a lone call is not delayed.
 /// </para>
-/// <para>Heartbeats and leases must not wait behind the batches. <see cref="LinkPeer"/> and <see cref="UnplacedRequests"/> see to that.</para>
-/// <para>It also collects the <see cref="LossEvidence"/>.</para>
+/// <para>Heartbeats and leases must not wait behind the batches. <see cref="BulkConnectionPeer"/> and <see cref="UnplacedRequests"/> see to that.</para>
+/// <para>It passes the events that can lose a call to the <see cref="LossCollector"/>.</para>
 /// <para>It has no children and one behavior. A supervisor may resume it, because callers resend what was lost.</para>
 /// </remarks>
 internal sealed class RoomLinkActor : UntypedActor
@@ -55,15 +55,15 @@ internal sealed class RoomLinkActor : UntypedActor
 
     private readonly ILoggingAdapter _log = Context.GetPartLogger();
     private readonly Cluster _cluster = Cluster.Get(Context.System);
-    private readonly Dictionary<Address, LinkPeer> _peers = [];
-    private readonly LinkPeer?[] _homes = new LinkPeer?[RoomShards.Count];
-    private readonly List<LinkPeer> _unflushed = [];
-    private readonly LinkOutbox _outbox;
+    private readonly Dictionary<Address, RoomLinkPeer> _peers = [];
+    private readonly RoomLinkPeer?[] _homes = new RoomLinkPeer?[RoomShards.Count];
+    private readonly List<RoomLinkPeer> _unflushed = [];
+    private readonly RoomLinkOutbox _outbox;
     private readonly IRoomReplyTarget _replies;
     private readonly Func<RoomRequest, bool> _tryDeliver;
-    private readonly LossEvidence _losses;
+    private readonly LossCollector _losses;
     private readonly Action _onWorkerLost;
-    private readonly LinkConnections? _connections;
+    private readonly RoomLinkConnections? _connections;
     private readonly UnplacedRequests? _unplaced;
     private IActorRef? _region;
     private TaskCompletionSource? _backlogSent;
@@ -71,16 +71,23 @@ internal sealed class RoomLinkActor : UntypedActor
     private bool _isLeaving;
 
     public RoomLinkActor(
-        LinkOutbox outbox, IRoomReplyTarget replies, Func<RoomRequest, bool> tryDeliver, LossEvidence losses, Action onWorkerLost, LinkConnections? connections)
+        RoomLinkOutbox outbox,
+        IRoomReplyTarget replies,
+        Func<RoomRequest, bool> tryDeliver,
+        LossEvidence losses,
+        Action onWorkerLost,
+        RoomLinkConnections? connections)
     {
         _outbox = outbox;
         _replies = replies;
         _tryDeliver = tryDeliver;
-        _losses = losses;
+        _losses = new LossCollector(losses, _cluster.SelfAddress);
         _onWorkerLost = onWorkerLost;
         _connections = connections;
         _unplaced = connections is null ? null : new UnplacedRequests(connections, probe => Deliver(new RoutedRequest(probe, _cluster.SelfAddress)));
     }
+
+    private IEnumerable<BulkConnectionPeer> BulkPeers => _peers.Values.OfType<BulkConnectionPeer>();
 
     /// <param name="outbox">Has what this worker sends. The actor disposes of it.</param>
     /// <param name="replies">Receives the replies to this worker's calls.</param>
@@ -89,17 +96,17 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <param name="onWorkerLost">Called when another worker has been removed without a hand-off.</param>
     /// <param name="connections">Null if the fleet has no secret, so that Akka's own transport has the port.</param>
     public static Props Props(
-        LinkOutbox outbox,
+        RoomLinkOutbox outbox,
         IRoomReplyTarget replies,
         Func<RoomRequest, bool> tryDeliver,
         LossEvidence losses,
         Action onWorkerLost,
-        LinkConnections? connections = null) =>
+        RoomLinkConnections? connections = null) =>
         Akka.Actor.Props.Create(() => new RoomLinkActor(outbox, replies, tryDeliver, losses, onWorkerLost, connections));
 
     protected override void PreStart()
     {
-        _losses.NoteNewMembership();
+        _losses.NoteStart();
         _outbox.Attach(Self);
         _connections?.Transport.Receive(Self);
         _cluster.Subscribe(Self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent), typeof(ClusterEvent.ReachabilityEvent));
@@ -112,7 +119,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         _outbox.Dispose();
         _backlogSent?.TrySetResult();
-        foreach (var peer in _peers.Values)
+        foreach (var peer in BulkPeers)
             peer.Close();
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
@@ -122,13 +129,13 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         switch (message)
         {
-            case LinkOutbox.Flush:
+            case RoomLinkOutbox.Flush:
                 Flush();
                 break;
-            case LinkBatch { Bytes: [] }:
-                _losses.NoteConnected();
+            case RoomLinkBatch { Bytes: [] }:
+                _losses.NoteEarlierLoss();
                 break;
-            case LinkBatch batch:
+            case RoomLinkBatch batch:
                 _peers.GetValueOrDefault(Sender.Path.Address)?.Link = Sender;
                 Unpack(batch.Bytes, Sender.Path.Address);
                 break;
@@ -136,30 +143,26 @@ internal sealed class RoomLinkActor : UntypedActor
                 Unpack(received.Message.Span, received.Peer);
                 break;
             case BulkEvent change:
-                NoteOwnConnection(change);
+                HandleOwnConnection(change);
                 break;
-            case LinkPeer.Redial due:
+            case BulkConnectionPeer.Redial due:
                 Redial(due.Peer);
                 break;
             case AllDeadLetters dropped:
                 Bounce(WrappedMessage.Unwrap(dropped.Message));
                 break;
-            case AssociationEvent connection:
-                NoteConnection(connection);
-                break;
-            case ShardMoved { IsHandOff: false } placed:
-                _losses.NoteNewHome(placed.Shard);
+            case AssociationEvent change:
+                HandleAssociation(change);
                 break;
             case ShardMoved moved:
-                _losses.NoteForShard(moved.Shard);
+                _losses.NoteShard(moved);
                 break;
             case ClusterEvent.IMemberEvent changed:
-                NoteMembership(changed.Member);
+                _losses.NoteMember(changed.Member);
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
                 if (changed is ClusterEvent.MemberRemoved removed)
                     Remove(removed);
-                _hasOwnConnections = _peers.Values.Any(peer => peer.HasOwnConnection);
-                _losses.HasOlderWorker = _peers.Values.Any(peer => !peer.ReportsReconnections);
+                _hasOwnConnections = BulkPeers.Any();
                 break;
             case ClusterEvent.ReachabilityEvent changed:
                 Change(changed.Member, peer => peer.IsReachable = changed is ClusterEvent.ReachableMember);
@@ -173,7 +176,7 @@ internal sealed class RoomLinkActor : UntypedActor
                     Release(shard, RoomReply.Of(default(RoomCallId), RoomStatus.Retry, "this worker is leaving"), null);
                 break;
             case AwaitBacklog backlog:
-                MarkBacklog();
+                FlushBeforeStop();
                 _backlogSent = backlog.Sent;
                 break;
             default:
@@ -181,7 +184,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
         }
 
-        if (_backlogSent is not null && !_peers.Values.Any(peer => peer is { IsReachable: true, HasMarkedBacklog: true }))
+        if (_backlogSent is not null && !BulkPeers.Any(peer => peer.IsReachable && peer.HasAwaitedBacklog))
         {
             _backlogSent.TrySetResult();
             _backlogSent = null;
@@ -190,57 +193,33 @@ internal sealed class RoomLinkActor : UntypedActor
 
     private static void Refuse(RoomRequest request, RoomStatus status, string reason) => request.ReplyTo?.OnReply(RoomReply.Of(request, status, reason));
 
-    /// <summary>A worker that leaves takes calls with it. The others drop their replies to this one until they know that it has joined.</summary>
-    private void NoteMembership(Member changed)
+    /// <summary>An empty batch reports a reconnection to the other workers.</summary>
+    private void HandleAssociation(AssociationEvent change)
     {
-        if (changed.HasRole(ShardedRooms.Role) && changed.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
-            _losses.NoteForAll();
-        else if (changed.Address.Equals(_cluster.SelfAddress))
-            _losses.NoteConnected();
-    }
-
-    /// <summary>Notes the event as evidence, and reports a reconnection to the other workers with an empty batch.</summary>
-    /// <remarks>
-    /// If a firewall has reset only this end, the peer's Akka.Remote replaces the connection without an event. The lost messages can also
-    /// include the forwarded requests of any other worker.
-    /// </remarks>
-    private void NoteConnection(AssociationEvent connection)
-    {
-        if (!_peers.TryGetValue(connection.RemoteAddress, out var peer))
+        if (!_peers.TryGetValue(change.RemoteAddress, out var peer))
             return;
-        if (connection is not AssociatedEvent)
+        if (_losses.NoteAssociation(change))
         {
-            _losses.NoteForAll();
-            peer.WasDisconnected = true;
-            peer.DistrustConnection();
-            return;
-        }
-
-        _losses.NoteConnected();
-        if (!connection.IsInbound && peer.WasDisconnected)
-        {
-            peer.WasDisconnected = false;
             foreach (var each in _peers.Values)
-                each.Link.Tell(new LinkBatch([]), Self);
+                each.Link.Tell(new RoomLinkBatch([]), Self);
+        }
+        else if (change is not AssociatedEvent && peer is BulkConnectionPeer bulk)
+        {
+            bulk.DistrustConnection();
         }
     }
 
-    /// <summary>Calls that are made after a break wait for the next connection, so only the earlier ones can be lost.</summary>
-    private void NoteOwnConnection(BulkEvent change)
+    private void HandleOwnConnection(BulkEvent change)
     {
-        if (!_peers.TryGetValue(change.Peer, out var peer) || !peer.HasOwnConnection)
-        {
+        if (_peers.GetValueOrDefault(change.Peer) is not BulkConnectionPeer peer)
             (change as BulkEvent.Opened)?.Connection.Close();
-            return;
-        }
-
-        if (peer.Handle(change))
-            _losses.NoteConnected();
+        else if (peer.Handle(change))
+            _losses.NoteEarlierLoss();
     }
 
     private void Redial(Address address)
     {
-        if (!_peers.TryGetValue(address, out var peer))
+        if (_peers.GetValueOrDefault(address) is not BulkConnectionPeer peer)
             return;
         if (peer is { Refusals: > RefusalsOfLostWorker, IsUp: true, IsReachable: true })
         {
@@ -264,12 +243,12 @@ internal sealed class RoomLinkActor : UntypedActor
     }
 
     // The outbox may be holding the last replies for a beat.
-    private void MarkBacklog()
+    private void FlushBeforeStop()
     {
         TakeItems();
         SendBatches();
-        foreach (var peer in _peers.Values)
-            peer.MarkBacklog();
+        foreach (var peer in BulkPeers)
+            peer.AwaitBacklog();
     }
 
     private void TakeItems()
@@ -295,16 +274,16 @@ internal sealed class RoomLinkActor : UntypedActor
             Deliver(new RoutedRequest(request, request.ReplyTo is null ? null : _cluster.SelfAddress));
     }
 
-    private void Send(LinkPeer peer, RoomRequest request)
+    private void Send(RoomLinkPeer peer, RoomRequest request)
     {
-        if (request.IsResend && peer.Holds(request.Id))
+        if (request.IsResend && peer is BulkConnectionPeer bulk && bulk.Holds(request.Id))
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.InProgress));
         else
-            Add(peer, new LinkOutbox.Item(request, null, null));
+            Add(peer, new RoomLinkOutbox.Item(request, null, null));
     }
 
     /// <summary>Sends the requests that have waited for the home of a shard to the worker that has replied, or else to the region.</summary>
-    private void Release(int shard, RoomReply reply, LinkPeer? replier)
+    private void Release(int shard, RoomReply reply, RoomLinkPeer? replier)
     {
         for (var waiting = _unplaced?.Release(shard); waiting is not null && waiting.TryTake(out var item);)
         {
@@ -329,7 +308,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         if (_peers.TryGetValue(path.Origin, out var peer))
         {
-            Add(peer, new LinkOutbox.Item(null, path, reply));
+            Add(peer, new RoomLinkOutbox.Item(null, path, reply));
         }
         else if (path.Origin.Equals(_cluster.SelfAddress))
         {
@@ -361,12 +340,12 @@ internal sealed class RoomLinkActor : UntypedActor
                 }
                 else if (item is RoomCodec.Announcement announced)
                 {
-                    peer?.NoteAnnounced(announced.Call);
+                    (peer as BulkConnectionPeer)?.NoteAnnounced(announced.Call);
                 }
                 else if (item is RoomCodec.LossReport)
                 {
-                    peer?.NoteLostReplies();
-                    _losses.NoteConnected();
+                    (peer as BulkConnectionPeer)?.NoteLostReplies();
+                    _losses.NoteEarlierLoss();
                 }
             }
         }
@@ -381,42 +360,46 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>Sharding drops requests during a hand-off and when its buffer is full, and Akka.Remote while it has no connection.</summary>
     private void Bounce(object message)
     {
-        if (message is LinkBatch)
-            _losses.NoteForAll();
+        if (message is RoomLinkBatch)
+            _losses.NoteDroppedBatch();
         if (message is GuestEnvelope { Message: GuestMessage.Call call })
             message = call.Request;
         if ((message is RoutedRequest routed ? RoomExtractor.Replyable(routed, _outbox) : message as RoomRequest) is { } request)
             Refuse(request, RoomStatus.Retry, Moving);
     }
 
-    private void Change(Member member, Action<LinkPeer> change)
+    private void Change(Member member, Action<RoomLinkPeer> change)
     {
         if (!member.HasRole(ShardedRooms.Role) || member.Address.Equals(_cluster.SelfAddress))
             return;
         if (!_peers.TryGetValue(member.Address, out var peer))
-        {
-            var link = Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name);
-            _peers[member.Address] = peer = new LinkPeer(member.Address, link, Self, member.HasRole(ConnectionRole) ? _connections : null);
-            if (member.Status != MemberStatus.Removed)
-                peer.Dial();
-        }
-
-        peer.ReportsReconnections = member.HasRole(Role);
+            _peers[member.Address] = peer = NewPeer(member);
         change(peer);
         if (peer is not { IsUp: true, IsReachable: true })
             _homes.AsSpan().Replace(peer, null);
+    }
+
+    private RoomLinkPeer NewPeer(Member member)
+    {
+        var link = Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name);
+        if (_connections is null || !member.HasRole(ConnectionRole))
+            return new AkkaRemotePeer(link, Self);
+        var peer = new BulkConnectionPeer(member.Address, link, Self, _connections);
+        if (member.Status != MemberStatus.Removed)
+            peer.Dial();
+        return peer;
     }
 
     private void Remove(ClusterEvent.MemberRemoved removed)
     {
         if (!_peers.Remove(removed.Member.Address, out var gone))
             return;
-        gone.Close();
+        (gone as BulkConnectionPeer)?.Close();
         if (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down)
             _onWorkerLost();
     }
 
-    private void Add(LinkPeer peer, in LinkOutbox.Item item)
+    private void Add(RoomLinkPeer peer, in RoomLinkOutbox.Item item)
     {
         if (peer.Items++ == 0)
             _unflushed.Add(peer);

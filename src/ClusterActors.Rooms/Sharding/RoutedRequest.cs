@@ -17,10 +17,10 @@ internal sealed record RoutedRequest(RoomRequest Request, Address? Origin) : IRo
 
 /// <summary>The requests and replies that one worker had ready for another at the same moment. See <see cref="RoomCodec"/>.</summary>
 /// <remarks>An empty batch reports that its sender may have lost messages. Workers up to version 0.13 ignore it, and send none.</remarks>
-internal sealed record LinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
+internal sealed record RoomLinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
 
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>
-internal sealed class ReturnPath(LinkOutbox link, Address origin, RoomRequest request) : IQueuedReplyTarget
+internal sealed class ReturnPath(RoomLinkOutbox link, Address origin, RoomRequest request) : IQueuedReplyTarget
 {
     private int _queued;
 
@@ -48,12 +48,12 @@ internal sealed class ReturnPath(LinkOutbox link, Address origin, RoomRequest re
 
 /// <summary>Tells Akka.Cluster.Sharding the entity and the shard of a request.</summary>
 /// <param name="link">Returns the replies to other workers.</param>
-internal sealed class RoomExtractor(LinkOutbox link) : IMessageExtractor
+internal sealed class RoomExtractor(RoomLinkOutbox link) : IMessageExtractor
 {
     private static readonly string[] Names = [.. Enumerable.Range(0, RoomShards.Count).Select(shard => FormattableString.Invariant($"{shard}"))];
 
     /// <summary>Returns the request with a target for its reply, if its caller expects one.</summary>
-    public static RoomRequest Replyable(RoutedRequest routed, LinkOutbox link) => routed is { Request.ReplyTo: null, Origin: { } origin }
+    public static RoomRequest Replyable(RoutedRequest routed, RoomLinkOutbox link) => routed is { Request.ReplyTo: null, Origin: { } origin }
         ? routed.Request with { ReplyTo = new ReturnPath(link, origin, routed.Request) }
         : routed.Request;
 

@@ -12,11 +12,11 @@ namespace ClusterActors.Rooms.Sharding;
 /// </remarks>
 /// <param name="connections">The clock and the limit.</param>
 /// <param name="deliver">Passes a probe to the region.</param>
-internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomRequest> deliver)
+internal sealed class UnplacedRequests(RoomLinkConnections connections, Action<RoomRequest> deliver)
 {
-    private sealed class Shard(LinkQueue waiting)
+    private sealed class Shard(RoomLinkQueue waiting)
     {
-        public LinkQueue Waiting => waiting;
+        public RoomLinkQueue Waiting => waiting;
 
         /// <summary>How much the region has got since the last reply.</summary>
         public int ForwardedBytes { get; set; }
@@ -44,7 +44,7 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
     /// <summary>Takes over a request that has a caller, unless the region may get it.</summary>
     public bool TryHold(int number, RoomRequest request)
     {
-        var shard = _shards[number] ??= new Shard(new LinkQueue(connections.Clock, connections.MaxQueuedBytes));
+        var shard = _shards[number] ??= new Shard(new RoomLinkQueue(connections.Clock, connections.MaxQueuedBytes));
         var (bytes, isFirst) = (request.Body.Wire.Payload.Length + EnvelopeBytes, shard.Waiting.IsEmpty);
 
         // A room of this worker replies to its caller directly, so no reply releases its shard.
@@ -60,7 +60,7 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
         {
             request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.InProgress));
         }
-        else if (!shard.Waiting.TryAdd(new LinkOutbox.Item(request, null, null)))
+        else if (!shard.Waiting.TryAdd(new RoomLinkOutbox.Item(request, null, null)))
         {
             connections.OnOverflow($"the worker with shard {number}");
             request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Retry, "too many calls are waiting for the room's shard"));
@@ -77,7 +77,7 @@ internal sealed class UnplacedRequests(LinkConnections connections, Action<RoomR
     }
 
     /// <summary>Notes a reply for a shard, and returns the requests that have waited for it, if any.</summary>
-    public LinkQueue? Release(int number)
+    public RoomLinkQueue? Release(int number)
     {
         var shard = _shards[number];
         _shards[number] = null;

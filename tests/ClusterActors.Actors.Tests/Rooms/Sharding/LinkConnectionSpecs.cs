@@ -50,7 +50,7 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
 
     private readonly ActorSystem _other = ActorSystem.Create("fleet", Member.WithFallback(DefaultConfig));
     private readonly FakeTimeProvider _time = new();
-    private readonly LinkOutbox _outbox = new(new Beat(), TimeProvider.System);
+    private readonly RoomLinkOutbox _outbox = new(new Beat(), TimeProvider.System);
     private readonly TestProbe _region;
     private readonly TestProbe _wire;
     private readonly TestProbe _dials;
@@ -79,7 +79,7 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         other.Join(own.SelfAddress);
         await Eventually.EqualsAsync(2, () => own.State.Members.Count(member => member.Status == MemberStatus.Up), "members that are up");
         _otherMember = own.State.Members.Single(member => member.Address == other.SelfAddress);
-        var connections = new LinkConnections(this, _clock, _ => _overflows++, (_, route) => TestActor.Tell(route), _ => _isLocal)
+        var connections = new RoomLinkConnections(this, _clock, _ => _overflows++, (_, route) => TestActor.Tell(route), _ => _isLocal)
         {
             MaxQueuedBytes = 10 * Large,
         };
@@ -256,7 +256,7 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     public async Task An_announced_reply_counts_as_lost_only_after_an_event_of_its_own_worker()
     {
         Assert.False(await BreaksRouteAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room)))));
-        Assert.False(await BreaksRouteAsync(() => _link.Tell(new LinkBatch([]))));
+        Assert.False(await BreaksRouteAsync(() => _link.Tell(new RoomLinkBatch([]))));
         Assert.True(await BreaksRouteAsync(() => SendFromPeer(RoomCodec.WriteLossReport)));
         Assert.True(await BreaksRouteAsync(() => _link.Tell(new BulkEvent.InputEnded(Peer))));
         Assert.True(await BreaksRouteAsync(() => _link.Tell(new ClusterEvent.MemberRemoved(_otherMember.Copy(MemberStatus.Removed), MemberStatus.Down))));

@@ -44,7 +44,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
     private readonly FakeTimeProvider _time = new();
     private readonly RoomClock _clock;
     private readonly LossEvidence _losses;
-    private LinkOutbox _outbox;
+    private RoomLinkOutbox _outbox;
     private IActorRef _link;
     private Akka.Cluster.Member _otherMember = null!;
 
@@ -85,7 +85,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
             _outbox.Send(RequestOf(number) with { Body = new CallRequest(new SerializedCall("add", new byte[number % 5 == 0 ? 100_000 : 30_000])) });
         List<long> received = [];
         while (received.Count < 20)
-            received.AddRange(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null).Select(item => ((RoutedRequest)item).Request.Id.Sequence));
+            received.AddRange(RoomCodec.Read((await _peer.ExpectMsgAsync<RoomLinkBatch>()).Bytes, null).Select(item => ((RoutedRequest)item).Request.Id.Sequence));
         Assert.Equal(Enumerable.Range(0, 20).Select(number => (long)number), received);
 
         await ReplyFromPeerAsync(RoomStatus.Retry);
@@ -102,7 +102,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         SendFromPeer(batch => RoomCodec.Write(batch, RequestOf(2), wantsReply: true));
         Sys.DeadLetters.Tell(new Dropped(await _region.ExpectMsgAsync<RoutedRequest>(), "hand-off", _region));
 
-        var item = Assert.Single(RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null));
+        var item = Assert.Single(RoomCodec.Read((await _peer.ExpectMsgAsync<RoomLinkBatch>()).Bytes, null));
         Assert.True(item is RoomCodec.ShardReply { Reply: { Status: RoomStatus.Retry, Id.Sequence: 2 } }, $"{item}");
     }
 
@@ -150,7 +150,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         Assert.False(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, own.Address.WithPort(1), inbound: true))));
         Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new AssociatedEvent(own.Address, _otherMember.Address, inbound: true))));
         Assert.True(await IsEvidenceAsync(() => Sys.EventStream.Publish(new ShardMoved(RoomShards.Of(Room)))));
-        Assert.True(await IsEvidenceAsync(() => Sys.DeadLetters.Tell(new LinkBatch([]))));
+        Assert.True(await IsEvidenceAsync(() => Sys.DeadLetters.Tell(new RoomLinkBatch([]))));
         Assert.True(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.MemberUp(own))));
         Assert.True(await IsEvidenceAsync(() => _link.Tell(new Akka.Cluster.ClusterEvent.MemberLeft(_otherMember.Copy(Akka.Cluster.MemberStatus.Leaving)))));
 
@@ -168,7 +168,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         Sys.EventStream.Publish(new DisassociatedEvent(own, _otherMember.Address, inbound: false));
         Sys.EventStream.Publish(new AssociatedEvent(own, _otherMember.Address, inbound: false));
 
-        var report = await _peer.ExpectMsgAsync<LinkBatch>(Eventually.Limit);
+        var report = await _peer.ExpectMsgAsync<RoomLinkBatch>(Eventually.Limit);
         Assert.Empty(RoomCodec.Read(report.Bytes, null));
         Assert.True(await IsEvidenceAsync(() => _link.Tell(report, _peer)));
         Assert.False(_losses.MayHaveLost(Room, _clock.Uptime + 1));
@@ -205,14 +205,14 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
     [MemberNotNull(nameof(_outbox), nameof(_link))]
     private void StartLink(Beat beat, TimeProvider time)
     {
-        _outbox = new LinkOutbox(beat, time);
+        _outbox = new RoomLinkOutbox(beat, time);
         _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, _losses, () => { }));
         _link.Tell(new RoomLinkActor.UseRegion(_region));
     }
 
     private async Task<List<long>> NextBatchAsync() =>
     [
-        .. RoomCodec.Read((await _peer.ExpectMsgAsync<LinkBatch>()).Bytes, null)
+        .. RoomCodec.Read((await _peer.ExpectMsgAsync<RoomLinkBatch>()).Bytes, null)
             .Select(item => item is RoutedRequest routed ? routed.Request.Id.Sequence : ((RoomCodec.ShardReply)item).Reply.Id.Sequence),
     ];
 
@@ -228,6 +228,6 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
     {
         var batch = new ArrayBufferWriter<byte>();
         write(batch);
-        _other.ActorSelection(_link.Path.ToStringWithAddress(Cluster.Get(Sys).SelfAddress)).Tell(new LinkBatch(batch.WrittenSpan.ToArray()), _peer);
+        _other.ActorSelection(_link.Path.ToStringWithAddress(Cluster.Get(Sys).SelfAddress)).Tell(new RoomLinkBatch(batch.WrittenSpan.ToArray()), _peer);
     }
 }

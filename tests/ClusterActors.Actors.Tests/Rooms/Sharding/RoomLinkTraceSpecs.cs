@@ -67,7 +67,7 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
     private readonly HashSet<Member> _members = [];
     private Random _random = null!;
     private RoomClock _clock = null!;
-    private LinkOutbox _outbox = null!;
+    private RoomLinkOutbox _outbox = null!;
     private IActorRef _link = null!;
     private Connection? _connection;
     private RoomRequest? _lastRequest;
@@ -123,11 +123,11 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
         (_connection, _lastRequest, _route, _backlog, _isDialing) = (null, null, null, null, false);
         _atRegion.Clear();
         var losses = new LossEvidence(_clock);
-        var connections = new LinkConnections(this, _clock, _ => Note("counts an overflow"), (_, route) => _route = route, _ => false)
+        var connections = new RoomLinkConnections(this, _clock, _ => Note("counts an overflow"), (_, route) => _route = route, _ => false)
         {
             MaxQueuedBytes = 4 * Large,
         };
-        _outbox = new LinkOutbox(new Beat(_time, () => TimeSpan.Zero), _time);
+        _outbox = new RoomLinkOutbox(new Beat(_time, () => TimeSpan.Zero), _time);
         _trace.Enqueue($"script {seed}");
         _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, losses, () => Note("reports a lost worker"), seed % 6 == 5 ? null : connections));
         _link.Tell(new RoomLinkActor.UseRegion(new Recorder(TestActor.Path, message =>
@@ -140,7 +140,7 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
         {
             _members.Add(member);
             _link.Tell(new ClusterEvent.MemberUp(member));
-            _link.Tell(new LinkBatch([3, 0, 0, 0, 0]), LinkOf(member));
+            _link.Tell(new RoomLinkBatch([3, 0, 0, 0, 0]), LinkOf(member));
         }
 
         for (var step = 0; step < 60; step++)
@@ -272,12 +272,12 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
         var batch = new ArrayBufferWriter<byte>();
         write(batch);
         Event($"{peer.Address.System} sends {Describe(batch.WrittenSpan.ToArray())}");
-        _link.Tell(peer == New ? new BulkEvent.Received(peer.Address, batch.WrittenMemory) : new LinkBatch(batch.WrittenSpan.ToArray()), LinkOf(peer));
+        _link.Tell(peer == New ? new BulkEvent.Received(peer.Address, batch.WrittenMemory) : new RoomLinkBatch(batch.WrittenSpan.ToArray()), LinkOf(peer));
     }
 
     private Recorder LinkOf(Member peer) => new(
         new RootActorPath(peer.Address) / "user" / RoomLinkActor.Name,
-        message => Note($"sends {peer.Address.System} through Akka.Remote: {Describe(((LinkBatch)message).Bytes)}"));
+        message => Note($"sends {peer.Address.System} through Akka.Remote: {Describe(((RoomLinkBatch)message).Bytes)}"));
 
     // A flush can add items, such as the refusal of a request.
     private async Task SettleAsync()

@@ -1,4 +1,3 @@
-using System.Buffers;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Membership.Remote;
@@ -15,28 +14,21 @@ namespace ClusterActors.Rooms.Sharding;
 /// <param name="OnOverflow">Called for each item that does not fit into a queue, with the worker for which that is.</param>
 /// <param name="OnAnnounced">Called for each call of this worker whose reply waits in the queue of another.</param>
 /// <param name="IsLive">Returns whether a room is running on this worker.</param>
-internal sealed record LinkConnections(
+internal sealed record RoomLinkConnections(
     IBulkTransport Transport, RoomClock Clock, Action<string> OnOverflow, Action<RoomCallId, ReplyRoute> OnAnnounced, Func<RoomKey, bool> IsLive)
 {
-    public long MaxQueuedBytes { get; init; } = LinkQueue.DefaultMaxBytes;
+    public long MaxQueuedBytes { get; init; } = RoomLinkQueue.DefaultMaxBytes;
 }
 
-/// <summary>Another worker with rooms, and the way of the requests and replies to it. It belongs to a <see cref="RoomLinkActor"/>.</summary>
-/// <remarks>
-/// Batches travel on a connection of their own. While that is full or being dialed, items wait in a <see cref="LinkQueue"/>. Batches travel through
-/// Akka.Remote instead if the worker has version 0.14 or earlier, or if the fleet has no secret.
-/// </remarks>
+/// <summary>A worker whose batches travel on a connection of their own. While that is full or being dialed, items wait in a queue.</summary>
 /// <param name="address">The worker.</param>
 /// <param name="link">Its link actor.</param>
 /// <param name="self">This worker's link actor.</param>
-/// <param name="connections">Null if all batches travel through Akka.Remote.</param>
-internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, LinkConnections? connections)
+/// <param name="connections">Opens the connection.</param>
+internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorRef self, RoomLinkConnections connections) : RoomLinkPeer(link)
 {
     /// <summary>Tells the link actor to call <see cref="Dial"/>.</summary>
     public sealed record Redial(Address Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
-
-    // An item adds less than 16 KB to its JSON, and frames hold 128,000 bytes.
-    private const int MaxBatchBytes = 100_000;
 
     // A reply that is not announced can only cost a resend.
     private const int MaxUnannounced = 100_000;
@@ -44,34 +36,17 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     // The pause after a refusal. A connection that ends sooner counts as refused.
     private static readonly TimeSpan RedialPause = TimeSpan.FromSeconds(1);
 
-    private readonly ArrayBufferWriter<byte> _batch = new();
-    private readonly LinkQueue? _queue = connections is null ? null : new LinkQueue(connections.Clock, connections.MaxQueuedBytes);
+    private readonly RoomLinkQueue _queue = new(connections.Clock, connections.MaxQueuedBytes);
 
     // The calls whose replies have been queued since the last batch.
     private readonly Queue<RoomCallId> _unannounced = new();
     private ReplyRoute _route = new();
+
+    // Null while it is being dialed.
     private IBulkConnection? _connection;
     private long _openedAt;
     private long _backlogEnd;
     private bool _hasLostItems;
-
-    /// <summary>Its link actor: a path until it has sent a batch through Akka.Remote, and then the reference, which is cheaper.</summary>
-    public ICanTell Link { get; set; } = link;
-
-    /// <summary>How many items the running flush has had for it.</summary>
-    public int Items { get; set; }
-
-    public bool ReportsReconnections { get; set; }
-
-    public bool IsUp { get; set; }
-
-    public bool IsReachable { get; set; } = true;
-
-    /// <summary>Whether a connection of Akka.Remote with it has failed since this worker last connected to it.</summary>
-    public bool WasDisconnected { get; set; }
-
-    /// <summary>Whether both workers can use connections of their own.</summary>
-    public bool HasOwnConnection => connections is not null;
 
     /// <summary>How many dials in a row have failed.</summary>
     public int Refusals { get; private set; }
@@ -79,28 +54,27 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     /// <summary>Why the last of them has failed.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>Whether an item from before <see cref="MarkBacklog"/> is still waiting.</summary>
-    public bool HasMarkedBacklog => _queue?.HasAnyOfFirst(_backlogEnd) == true;
+    /// <summary>Whether an item from before <see cref="AwaitBacklog"/> is still waiting.</summary>
+    public bool HasAwaitedBacklog => _queue.HasAnyOfFirst(_backlogEnd);
 
-    private bool IsNew => connections!.Clock.Since(_openedAt) < RedialPause;
+    private bool IsNew => connections.Clock.Since(_openedAt) < RedialPause;
 
-    private bool HasRoom => connections is null || _connection is { HasRoom: true };
+    private bool HasRoom => _connection is { HasRoom: true };
 
-    /// <inheritdoc cref="LinkQueue.Holds"/>
-    public bool Holds(RoomCallId call) => _queue?.Holds(call) == true;
+    /// <inheritdoc cref="RoomLinkQueue.Holds"/>
+    public bool Holds(RoomCallId call) => _queue.Holds(call);
 
-    public void MarkBacklog() => _backlogEnd = _queue?.Added ?? 0;
+    public void AwaitBacklog() => _backlogEnd = _queue.Added;
 
-    /// <summary>Adds an item to the batch or to the queue. Call <see cref="Flush"/> afterwards.</summary>
-    public void Add(in LinkOutbox.Item item)
+    public override void Add(in RoomLinkOutbox.Item item)
     {
-        if (HasRoom && _queue is not { IsEmpty: false })
+        if (HasRoom && _queue.IsEmpty)
         {
             Write(item);
         }
-        else if (!_queue!.TryAdd(item))
+        else if (!_queue.TryAdd(item))
         {
-            connections!.OnOverflow(address.ToString());
+            connections.OnOverflow(address.ToString());
             Drop(item, "too many calls and replies are waiting for the connection to the room's worker");
         }
         else if (item.Reply is { Status: RoomStatus.Done } && _queue.Holds(item.Id) && _unannounced.Count < MaxUnannounced)
@@ -110,32 +84,31 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     }
 
     /// <summary>Sends the batch, and as much of the queue as fits.</summary>
-    public void Flush()
+    public override void Flush()
     {
         // An announcement must never follow its reply, for which the caller would then wait.
         while (HasRoom && _unannounced.TryDequeue(out var call))
         {
-            if (_batch.WrittenCount > MaxBatchBytes)
-                Send();
-            if (_queue!.Holds(call))
-                RoomCodec.WriteAnnouncement(_batch, call);
+            var batch = BatchFor(jsonBytes: 0);
+            if (_queue.Holds(call))
+                RoomCodec.WriteAnnouncement(batch, call);
         }
 
-        while (_queue is { IsEmpty: false } && HasRoom && _queue.TryTake(out var item))
+        while (!_queue.IsEmpty && HasRoom && _queue.TryTake(out var item))
             Write(item);
 
         // The report makes the worker resend its calls, so it waits for the backlog.
-        if (_hasLostItems && HasRoom && _queue is { IsEmpty: true })
+        if (_hasLostItems && HasRoom && _queue.IsEmpty)
         {
             _hasLostItems = false;
-            RoomCodec.WriteLossReport(_batch);
+            RoomCodec.WriteLossReport(BatchFor(jsonBytes: 0));
         }
 
-        Send();
+        SendBatch();
     }
 
     /// <summary>Notes that the reply to a call of this worker waits in the other one's queue.</summary>
-    public void NoteAnnounced(RoomCallId call) => connections?.OnAnnounced(call, _route);
+    public void NoteAnnounced(RoomCallId call) => connections.OnAnnounced(call, _route);
 
     /// <summary>Notes that the replies which the worker has announced so far may be lost.</summary>
     public void NoteLostReplies()
@@ -148,7 +121,7 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     public void Dial()
     {
         if (_connection is null)
-            connections?.Transport.Connect(address, self);
+            connections.Transport.Connect(address, self);
     }
 
     /// <summary>Handles an event of the connection to the worker.</summary>
@@ -161,7 +134,7 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
                 opened.Connection.Close();
                 break;
             case BulkEvent.Opened opened:
-                (_connection, _openedAt) = (opened.Connection, connections!.Clock.Timestamp);
+                (_connection, _openedAt) = (opened.Connection, connections.Clock.Timestamp);
                 break;
             case BulkEvent.Refused refused when _connection is null:
                 DropQueue($"the room's worker cannot be reached: {refused.Reason}");
@@ -194,8 +167,11 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
         DropQueue("the room's worker has left");
     }
 
+    // Items enter a batch only while there is a connection, whose break is reported.
+    protected override void Transmit(byte[] batch) => _connection?.Send(batch);
+
     /// <summary>Tells the caller of a request to try again. The caller of a reply learns of its loss from a report.</summary>
-    private void Drop(in LinkOutbox.Item item, string reason)
+    private void Drop(in RoomLinkOutbox.Item item, string reason)
     {
         _hasLostItems |= item.Reply is not null;
         item.Request?.ReplyTo?.OnReply(RoomReply.Of(item.Request, RoomStatus.Retry, reason));
@@ -218,35 +194,13 @@ internal sealed class LinkPeer(Address address, ICanTell link, IActorRef self, L
     private async Task RedialLaterAsync(string problem)
     {
         (Refusals, Problem) = (Refusals + 1, problem);
-        await connections!.Clock.DelayAsync(RedialPause).ConfigureAwait(false);
+        await connections.Clock.DelayAsync(RedialPause).ConfigureAwait(false);
         self.Tell(new Redial(address), ActorRefs.NoSender);
     }
 
     private void DropQueue(string reason)
     {
-        while (_queue is not null && _queue.TryTake(out var item))
+        while (_queue.TryTake(out var item))
             Drop(item, reason);
-    }
-
-    private void Write(in LinkOutbox.Item item)
-    {
-        if (_batch.WrittenCount + item.JsonBytes > MaxBatchBytes)
-            Send();
-        if (item.Request is { } request)
-            RoomCodec.Write(_batch, request, wantsReply: item.HasCaller);
-        else
-            RoomCodec.Write(_batch, item.Path!.Shard, item.Reply!);
-    }
-
-    private void Send()
-    {
-        if (_batch.WrittenCount == 0)
-            return;
-        var bytes = _batch.WrittenSpan.ToArray();
-        _batch.ResetWrittenCount();
-        if (_connection is not null)
-            _connection.Send(bytes);
-        else
-            Link.Tell(new LinkBatch(bytes), self);
     }
 }

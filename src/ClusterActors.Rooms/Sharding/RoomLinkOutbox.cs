@@ -8,7 +8,7 @@ namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Collects the requests and replies for a <see cref="RoomLinkActor"/>, and wakes it once for all that gather within a beat. Thread-safe.</summary>
 /// <remarks>The calls in flight and the credit of the polls limit its size.</remarks>
-internal sealed class LinkOutbox : IThreadPoolWorkItem, IDisposable
+internal sealed class RoomLinkOutbox : IThreadPoolWorkItem, IDisposable
 {
     /// <summary>Either a request, or a reply with its path.</summary>
     public readonly record struct Item(RoomRequest? Request, ReturnPath? Path, RoomReply? Reply)
@@ -39,7 +39,7 @@ internal sealed class LinkOutbox : IThreadPoolWorkItem, IDisposable
     // The thread that sets it may use the beat. It is cleared when the actor attaches, and at the end of each flush.
     private bool _isClaimed = true;
 
-    public LinkOutbox(Beat beat, TimeProvider time)
+    public RoomLinkOutbox(Beat beat, TimeProvider time)
     {
         _beat = beat;
         _timer = time.CreateTimer(_ => Wake(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

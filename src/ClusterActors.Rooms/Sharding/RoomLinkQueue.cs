@@ -9,9 +9,9 @@ namespace ClusterActors.Rooms.Sharding;
 /// It has two lanes, which share the connection by bytes, so that other calls do not wait for a backlog of large replies. Requests keep their
 /// order, and so do the replies to polls. The items refer to JSON that their calls and rooms hold anyway.
 /// </remarks>
-internal sealed class LinkQueue(RoomClock clock, long maxBytes)
+internal sealed class RoomLinkQueue(RoomClock clock, long maxBytes)
 {
-    private readonly record struct Entry(LinkOutbox.Item Item, long Since, long Number);
+    private readonly record struct Entry(RoomLinkOutbox.Item Item, long Since, long Number);
 
     /// <summary>More than a link of 100 Mbit/s carries within the default timeout of a call.</summary>
     public const long DefaultMaxBytes = 512 << 20;
@@ -49,7 +49,7 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
     public bool Holds(RoomCallId call) => _calls.Contains(call);
 
     /// <summary>Adds an item, unless the queue is full.</summary>
-    public bool TryAdd(in LinkOutbox.Item item)
+    public bool TryAdd(in RoomLinkOutbox.Item item)
     {
         DropExpired();
         if (_bytes + Math.Max(item.JsonBytes, SmallBytes) > maxBytes)
@@ -61,7 +61,7 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
     }
 
     /// <summary>Takes the next item whose call has not timed out.</summary>
-    public bool TryTake(out LinkOutbox.Item item)
+    public bool TryTake(out RoomLinkOutbox.Item item)
     {
         DropExpired();
         item = default;
@@ -73,9 +73,9 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
         return true;
     }
 
-    private static bool IsBulky(in LinkOutbox.Item item) => item.Reply is not null && (item.IsPoll || item.JsonBytes > SmallBytes);
+    private static bool IsBulky(in RoomLinkOutbox.Item item) => item.Reply is not null && (item.IsPoll || item.JsonBytes > SmallBytes);
 
-    private void List(in LinkOutbox.Item item, bool isQueued)
+    private void List(in RoomLinkOutbox.Item item, bool isQueued)
     {
         if (!item.HasCaller || (item.Reply is not null && !IsBulky(item)))
             return;
@@ -102,7 +102,7 @@ internal sealed class LinkQueue(RoomClock clock, long maxBytes)
 
     private bool HasExpired(in Entry entry) => clock.Uptime - entry.Since >= MinWaitMilliseconds && Tolerances.HasExpired(entry.Item.AwaitedUntil, clock.Now);
 
-    private LinkOutbox.Item Dequeue(Queue<Entry> lane)
+    private RoomLinkOutbox.Item Dequeue(Queue<Entry> lane)
     {
         var item = lane.Dequeue().Item;
         _bytes -= Math.Max(item.JsonBytes, SmallBytes);
