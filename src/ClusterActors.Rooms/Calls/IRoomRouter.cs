@@ -19,8 +19,8 @@ internal interface IRoomRouter
     /// <summary>Returns which workers have a projection.</summary>
     ProjectionPeers PeersOf(ProjectionClass projection) => ProjectionPeers.Alone;
 
-    /// <summary>Returns whether a worker has the room type of a witness without its projection. This worker may have neither.</summary>
-    bool HasOutsiders(IndexEntry.Witness witness) => false;
+    /// <summary>Returns whether a worker has the room type of a canary without its projection. This worker may have neither.</summary>
+    bool HasOutsiders(IndexEntry.Canary canary) => false;
 
     /// <summary>Returns whether something has happened that can have lost an attempt or its reply. A router that cannot tell returns true.</summary>
     /// <param name="room">The attempt's room.</param>

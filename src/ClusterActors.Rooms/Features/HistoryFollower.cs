@@ -138,7 +138,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         }
     }
 
-    protected override async Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation)
+    protected override async Task<HistoryExtent> AskAsync(CheckedReader user, CancellationToken cancellation)
     {
         while (true)
         {
@@ -157,7 +157,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     /// <summary>Takes the log from a head. With the first one that has entries, it finds where the reader begins.</summary>
     private async ValueTask UseAsync(HistoryHead head, long after, CancellationToken cancellation)
     {
-        Allowed = HistoryMark.Of(head.Log);
+        Allowed = HistoryExtent.Of(head.Log);
 
         // A returning reader may come from an instance that is ahead of this one, and must not get an older edit than it has.
         var isReturning = _id.Length == 0 && after > 0;

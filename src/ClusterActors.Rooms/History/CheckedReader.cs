@@ -10,6 +10,6 @@ internal sealed record CheckedReader(Caller Caller, Func<RequestBody, Cancellati
 {
     /// <summary>Returns how much of the history the user may read.</summary>
     /// <exception cref="RoomException">The user has no right, or the room has not replied.</exception>
-    public async Task<HistoryMark> AskAsync(CancellationToken cancellation) =>
+    public async Task<HistoryExtent> AskAsync(CancellationToken cancellation) =>
         CheckReaderRequest.Read(await Send(new CheckReaderRequest(), cancellation).ConfigureAwait(false));
 }

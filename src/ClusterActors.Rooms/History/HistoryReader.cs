@@ -29,7 +29,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     protected HistoryLog Log { get; set; } = HistoryLog.Empty;
 
     /// <summary>How much of the history the room has allowed a checked reader.</summary>
-    protected HistoryMark Allowed { get; set; }
+    protected HistoryExtent Allowed { get; set; }
 
     /// <inheritdoc cref="IRoomRef.ReadHistoryAsync"/>
     public async Task<IReadOnlyList<HistoryEntry<T>>> ReadAsync<T>(long? before, int limit, CancellationToken cancellation)
@@ -82,7 +82,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         var items = number > Log.Archived ? _cursor.RecentFrom(Log, number) : await ReadSegmentAsync(number, cancellation).ConfigureAwait(false);
         if (reader is null || items.Count == 0)
             return items;
-        var needed = new HistoryMark(Log.Id, number + items.Count - 1, items.Max(item => item.Revision));
+        var needed = new HistoryExtent(Log.Id, number + items.Count - 1, items.Max(item => item.Revision));
         if (!Allowed.Covers(needed))
             Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         if (Allowed.Covers(needed))
@@ -129,7 +129,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     protected virtual Task<TResult> RetryAsync<TResult>(Func<CancellationToken, Task<TResult>> read, CancellationToken cancellation) =>
         StoreReads.RetryAsync(context, room.Type, $"read the history of {room}", read, cancellation);
 
-    protected virtual Task<HistoryMark> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
+    protected virtual Task<HistoryExtent> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
 
     private async Task<IReadOnlyList<HistoryItem>> ReadSegmentAsync(long number, CancellationToken cancellation)
     {

@@ -108,7 +108,7 @@ internal sealed class RoomActor : UntypedActor, IDisposable
     public static Func<string, Props> EntityProps(RoomFeatures features, IRoomParent parent)
     {
         var room = Props(features, parent);
-        var scanner = AlarmScannerActor.Props(features.Context, parent, features.Overdue, features.Projections.KeepsWitness);
+        var scanner = AlarmScannerActor.Props(features.Context, parent, features.Overdue, features.Projections.KeepsCanary);
         return entity => entity.StartsWith(AlarmIndex.ScannerType, StringComparison.Ordinal) ? scanner : room;
     }
 

@@ -21,7 +21,7 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
     private (long Version, long StartedAt, long Count) _failed;
 
     private long _announcedRemoval;
-    private bool _hasWitness;
+    private bool _hasCanary;
 
     /// <summary>How often a wait for deliveries looks at the queue.</summary>
     public static TimeSpan PollInterval { get; } = TimeSpan.FromMilliseconds(10);
@@ -32,11 +32,11 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
     private IRoomStore Store => context.Node.Store;
 
     /// <summary>Begins a pass if one is needed, and runs the stored one until it has ended or is replaced. Calls must not overlap.</summary>
-    public async Task RunAsync(ProjectionPeers peers, bool checksWitness)
+    public async Task RunAsync(ProjectionPeers peers, bool checksCanary)
     {
         try
         {
-            var pass = await DecideAsync(peers, checksWitness).ConfigureAwait(false);
+            var pass = await DecideAsync(peers, checksCanary).ConfigureAwait(false);
             if (pass is { EndedAt: null })
                 await ContinueAsync(pass).ConfigureAwait(false);
             else if (pass is { AwaitsFailedRooms: true } && projection.Class.RemovesMissing)
@@ -50,23 +50,23 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
         }
     }
 
-    private async Task<ProjectionPass?> DecideAsync(ProjectionPeers peers, bool checksWitness)
+    private async Task<ProjectionPass?> DecideAsync(ProjectionPeers peers, bool checksCanary)
     {
         using var timeout = projection.NewTimeout();
         if (peers.HasOutsiders)
-            _hasWitness = false;
-        else if (checksWitness || !_hasWitness)
-            _hasWitness = await projection.Index.HasWitnessAsync(Store, timeout.Token).ConfigureAwait(false);
-        if (!_hasWitness && !peers.HasOutsiders)
+            _hasCanary = false;
+        else if (checksCanary || !_hasCanary)
+            _hasCanary = await projection.Index.HasCanaryAsync(Store, timeout.Token).ConfigureAwait(false);
+        if (!_hasCanary && !peers.HasOutsiders)
             await projection.SyncHighestAsync(timeout.Token).ConfigureAwait(false);
         var pass = await ProjectionPass.ChangeAsync(Store, projection.Name, Needed, timeout.Token).ConfigureAwait(false);
 
         // The pass comes first, so that a crash in between only repeats it (R17).
-        if (!peers.HasOutsiders && !_hasWitness)
-            await Store.AddAlarmAsync(projection.Index.Witness, timeout.Token).ConfigureAwait(false);
+        if (!peers.HasOutsiders && !_hasCanary)
+            await Store.AddAlarmAsync(projection.Index.Canary, timeout.Token).ConfigureAwait(false);
         return pass;
 
-        ProjectionPass Needed(ProjectionPass? last) => ProjectionPass.Needed(last, peers.HasOutsiders, _hasWitness, projection.Highest, context.Clock.Now);
+        ProjectionPass Needed(ProjectionPass? last) => ProjectionPass.Needed(last, peers.HasOutsiders, _hasCanary, projection.Highest, context.Clock.Now);
     }
 
     private async Task ContinueAsync(ProjectionPass pass)

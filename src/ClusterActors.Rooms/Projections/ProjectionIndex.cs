@@ -5,11 +5,11 @@ using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Projections;
 
-/// <summary>The entries of one projection in the alarm index: its markers and its witness.</summary>
+/// <summary>The entries of one projection in the alarm index: its markers and its canary.</summary>
 internal sealed class ProjectionIndex(ProjectionClass projection)
 {
-    /// <summary>Its <see cref="IndexEntry.Witness"/>.</summary>
-    public AlarmEntry Witness { get; } = new IndexEntry.Witness(projection.Name, projection.Hash).Stored;
+    /// <summary>Its <see cref="IndexEntry.Canary"/>.</summary>
+    public AlarmEntry Canary { get; } = new IndexEntry.Canary(projection.Name, projection.Hash).Stored;
 
     /// <summary>Returns when a marker was created, in Unix milliseconds.</summary>
     public static long TimeOf(AlarmEntry marker) => ((IndexEntry.ProjectionMarker)IndexEntry.Of(marker)).CreatedAt;
@@ -23,9 +23,9 @@ internal sealed class ProjectionIndex(ProjectionClass projection)
             .Where(marker => marker.Room.Type == projection.RoomType);
 
     // Without an upper limit, no store answers from a cache.
-    public async Task<bool> HasWitnessAsync(IRoomStore store, CancellationToken cancellation) =>
-        await store.ListAlarmsAsync(Witness.Shard, (Witness.Due, Witness.Token - 1), long.MaxValue, limit: 1, cancellation).ConfigureAwait(false)
-            is [var first] && first == Witness;
+    public async Task<bool> HasCanaryAsync(IRoomStore store, CancellationToken cancellation) =>
+        await store.ListAlarmsAsync(Canary.Shard, (Canary.Due, Canary.Token - 1), long.MaxValue, limit: 1, cancellation).ConfigureAwait(false)
+            is [var first] && first == Canary;
 
     private IndexRange RangeOf(long from, long until) => IndexEntry.ProjectionMarker.Between(projection.Hash, from, until);
 }

@@ -24,7 +24,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
     private long _nextSweep;
     private long _nextSync;
     private int _failures;
-    private bool _mustCheckWitness;
+    private bool _mustCheckCanary;
 
     /// <inheritdoc cref="PassRunner.Problem"/>
     public string? PassProblem => _passes.Problem;
@@ -50,12 +50,12 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
 
     /// <summary>Delivers what it can before the worker stops, and removes those markers, so that no other worker repeats them. It never fails.</summary>
     public Task FlushAsync() => Task.WhenAll(
-        TryAsync("note that a worker lacks it", WithdrawWitnessAsync),
+        TryAsync("note that a worker lacks it", WithdrawCanaryAsync),
         TryAsync("remove the markers of delivered rooms", DrainAsync));
 
-    // This may be the last worker that sees one without the projection, and that one can crash before its scanner has removed the witness (R17).
-    private Task WithdrawWitnessAsync() =>
-        context.PeersOf(projection.Class).HasOutsiders ? RemoveAsync(projection.Index.Witness).AsTask() : Task.CompletedTask;
+    // This may be the last worker that sees one without the projection, and that one can crash before its scanner has removed the canary (R17).
+    private Task WithdrawCanaryAsync() =>
+        context.PeersOf(projection.Class).HasOutsiders ? RemoveAsync(projection.Index.Canary).AsTask() : Task.CompletedTask;
 
     private async Task DrainAsync()
     {
@@ -128,7 +128,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
     }
 
     private Task PassIfLeadingAsync() => context.PeersOf(projection.Class) is { IsLeading: true } peers
-        ? _passes.RunAsync(peers, checksWitness: Interlocked.Exchange(ref _mustCheckWitness, false))
+        ? _passes.RunAsync(peers, checksCanary: Interlocked.Exchange(ref _mustCheckCanary, false))
         : Task.CompletedTask;
 
     /// <summary>Takes over the markers that their workers have not removed in time, if this worker leads (R16).</summary>
@@ -146,7 +146,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
         var started = context.Clock.Uptime;
         if (!peers.IsLeading || started < _nextSweep)
             return;
-        Volatile.Write(ref _mustCheckWitness, true);
+        Volatile.Write(ref _mustCheckCanary, true);
         await Parallel.ForEachAsync(ListOrphans(), Limit, (marker, _) => AdoptAsync(marker)).ConfigureAwait(false);
         _nextSweep = started + (long)timing.Sweep.TotalMilliseconds;
     }

@@ -63,12 +63,12 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
     /// <summary>Returns the pass that the fleet needs. It removes rows only to complete an operator's order.</summary>
     /// <param name="last">The stored one.</param>
     /// <param name="hasOutsiders">Whether a worker lacks the projection now.</param>
-    /// <param name="hasWitness">Whether the <see cref="ProjectionIndex.Witness"/> is stored.</param>
+    /// <param name="hasCanary">Whether the <see cref="ProjectionIndex.Canary"/> is stored.</param>
     /// <param name="highest">The <see cref="HighestVersion"/>.</param>
     /// <param name="now">The time in Unix milliseconds.</param>
-    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasWitness, long highest, long now)
+    public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasCanary, long highest, long now)
     {
-        if (last is not null && (hasOutsiders || (!last.HasOutsiders && hasWitness)))
+        if (last is not null && (hasOutsiders || (!last.HasOutsiders && hasCanary)))
             return last with { HasOutsiders = hasOutsiders };
         var next = Restarted(last, highest, now) with { HasOutsiders = hasOutsiders };
         if (last is { OwesRemoval: true })

@@ -29,16 +29,16 @@ internal sealed class RoomProjections : IDisposable
     public ProjectedRoom? Connect(RoomKey room) =>
         _byType.TryGetValue(room.Type, out var projections) ? new ProjectedRoom(room.Id, projections, _context.Clock) : null;
 
-    /// <summary>Whether an entry of the alarm index is a <see cref="IndexEntry.Witness"/> that this worker's scanners must leave alone (R17).</summary>
-    public bool KeepsWitness(AlarmEntry entry)
+    /// <summary>Whether an entry of the alarm index is a <see cref="IndexEntry.Canary"/> that this worker's scanners must leave alone (R17).</summary>
+    public bool KeepsCanary(AlarmEntry entry)
     {
-        if (IndexEntry.Of(entry) is not IndexEntry.Witness witness)
+        if (IndexEntry.Of(entry) is not IndexEntry.Canary canary)
             return false;
-        if (_context.Types.Find(witness.ProjectedType) is not null)
-            return All.Any(projection => projection.Index.Witness == entry);
+        if (_context.Types.Find(canary.ProjectedType) is not null)
+            return All.Any(projection => projection.Index.Canary == entry);
 
         // This worker cannot change the projected rooms, but it scans for those that can.
-        return _context.Caller.Router?.HasOutsiders(witness) != true;
+        return _context.Caller.Router?.HasOutsiders(canary) != true;
     }
 
     /// <inheritdoc cref="ProjectionKeeper.FlushAsync"/>

@@ -134,7 +134,7 @@ internal abstract record IndexEntry
     /// </summary>
     /// <param name="Projection">The projection's name, which takes the place of a room's id.</param>
     /// <param name="Hash">The projection's hash, which takes the place of the token.</param>
-    public sealed record Witness(string Projection, long Hash) : IndexEntry
+    public sealed record Canary(string Projection, long Hash) : IndexEntry
     {
         private const string RoomType = "fleet.projection";
         private const long AlwaysDue = 1;
@@ -149,7 +149,7 @@ internal abstract record IndexEntry
         /// <summary>Its stored form, which is the same on all workers.</summary>
         public AlarmEntry Stored => AlarmIndex.EntryOf(new RoomKey(RoomType, Projection), NewPosition());
 
-        public static Witness? Decode(AlarmEntry entry) => entry is { Due: AlwaysDue, Room.Type: RoomType } ? new(entry.Room.Id, entry.Token) : null;
+        public static Canary? Decode(AlarmEntry entry) => entry is { Due: AlwaysDue, Room.Type: RoomType } ? new(entry.Room.Id, entry.Token) : null;
 
         protected override long NewToken() => Hash;
     }
@@ -176,7 +176,7 @@ internal abstract record IndexEntry
     /// <summary>Decodes a stored entry.</summary>
     public static IndexEntry Of(AlarmEntry entry) =>
         entry.Due == RoomRecord.Never ? new SetAsideAlarms()
-        : entry.Due <= LastTime ? Witness.Decode(entry) ?? (IndexEntry)Wake.Decode(entry.Due, entry.Token)
+        : entry.Due <= LastTime ? Canary.Decode(entry) ?? (IndexEntry)Wake.Decode(entry.Due, entry.Token)
         : WorkMarker.Decode(entry.Due) ?? ProjectionMarker.Decode(entry.Due) ?? (IndexEntry)new Unknown(entry.Due);
 
     /// <summary>Whether a stored entry is a <see cref="WorkMarker"/> or a <see cref="ProjectionMarker"/>.</summary>

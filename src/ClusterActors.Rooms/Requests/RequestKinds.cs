@@ -358,15 +358,15 @@ internal sealed class UserDeleteRequest(JobAttempt? sender) : TurnRequest
     protected override WireBody Encode() => new(Kind, "", [], sender?.Numbers ?? default);
 }
 
-/// <summary>Asks the rules whether a user may read. The reply is the <see cref="HistoryMark"/> at that time.</summary>
+/// <summary>Asks the rules whether a user may read. The reply is the <see cref="HistoryExtent"/> at that time.</summary>
 internal sealed class CheckReaderRequest : TurnRequest
 {
     public override RequestKind Kind => RequestKind.CheckReader;
 
-    public static RoomReply Reply(RoomRequest request, HistoryMark mark) =>
-        new(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(mark, RoomRelations.Format));
+    public static RoomReply Reply(RoomRequest request, HistoryExtent extent) =>
+        new(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(extent, RoomRelations.Format));
 
-    public static HistoryMark Read(RoomReply reply) => JsonSerializer.Deserialize<HistoryMark>(reply.Json, RoomRelations.Format);
+    public static HistoryExtent Read(RoomReply reply) => JsonSerializer.Deserialize<HistoryExtent>(reply.Json, RoomRelations.Format);
 
     protected override WireBody Encode() => new(Kind, "", []);
 }

@@ -414,7 +414,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 Deletes = true;
                 return new(RoomReply.Of(request, RoomStatus.Done));
             case CheckReaderRequest:
-                return new(CheckReaderRequest.Reply(request, HistoryMark.Of(Record.History)));
+                return new(CheckReaderRequest.Reply(request, HistoryExtent.Of(Record.History)));
             default:
                 throw new UnreachableException($"The request {body.GetType().Name} has no turn.");
         }

@@ -124,11 +124,11 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     private readonly Dictionary<long, Feed> _feeds = [];
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
     private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
-    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryMark History)> _unsaved = [];
+    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryExtent History)> _unsaved = [];
     private readonly List<Watch> _due = [];
     private readonly List<TopicChange> _changes = [];
     private HistoryLog? _shownHistory;
-    private HistoryMark _checkedHistory;
+    private HistoryExtent _checkedHistory;
     private int _rights;
     private long _clock;
     private bool _hasNews;
@@ -215,27 +215,27 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     {
         if (_unsaved is not [.., var (last, earlier, _)] || last != durable)
         {
-            _unsaved.Add((durable, views, HistoryMark.Of(history)));
+            _unsaved.Add((durable, views, HistoryExtent.Of(history)));
             return;
         }
 
         foreach (var (name, value) in views)
             earlier[name] = value;
-        _unsaved[^1] = (durable, earlier, HistoryMark.Of(history));
+        _unsaved[^1] = (durable, earlier, HistoryExtent.Of(history));
     }
 
     /// <summary>Sends the feeds what has changed.</summary>
     /// <param name="history">The durable history.</param>
     public void Continue(HistoryLog history)
     {
-        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var mark), ..]; _unsaved.RemoveAt(0))
+        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var extent), ..]; _unsaved.RemoveAt(0))
         {
-            _checkedHistory = mark;
+            _checkedHistory = extent;
             foreach (var (name, value) in views)
                 Show(name, value);
         }
 
-        var isChecked = _rights == 0 || _checkedHistory.Covers(HistoryMark.Of(history));
+        var isChecked = _rights == 0 || _checkedHistory.Covers(HistoryExtent.Of(history));
         if (isChecked && !ReferenceEquals(history, _shownHistory) && _topics.ContainsKey(Topics.History))
             Show(Topics.History, new TopicValue(HistoryHead.Write(_shownHistory = history)));
         if (!_hasNews)

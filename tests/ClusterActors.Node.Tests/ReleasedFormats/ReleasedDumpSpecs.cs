@@ -19,7 +19,7 @@ public sealed class ReleasedDumpSpecs(PostgreSqlServer server, ITestOutputHelper
         ("0.9", "a segment of a history", "clusteractors_rooms WHERE type = '~history' AND id LIKE '%/whole}%'"),
         ("0.10", "a segment of keys", "clusteractors_rooms WHERE type = '~history' AND id LIKE '%/queue}/keys/%'"),
         ("0.10", "a marker of a projection", "clusteractors_room_alarms WHERE id = 'lamp' AND due >= x'F80000000000'::bigint"),
-        ("0.10", "a witness, so that no pass delivers the room", "clusteractors_room_alarms WHERE type = 'fleet.projection'"),
+        ("0.10", "a canary, so that no pass delivers the room", "clusteractors_room_alarms WHERE type = 'fleet.projection'"),
         ("0.11", "the token of a wake that was due soon", "clusteractors_room_alarms WHERE id = 'near' AND token >> 40 = x'5A5A5A'::int"),
         ("0.11", "the claim of a segment", Claim),
     ];

@@ -55,7 +55,7 @@ internal sealed class Leftovers(World world)
         where entry.Token != record?.Indexed?.Token && entry.Token != record?.Marker?.Token && IndexEntry.Of(entry) switch
         {
             IndexEntry.Wake => entry.Due < MachineClock.Epoch + world.Scheduler.Now,
-            IndexEntry.Witness => !world.Operator.Release.HasProjection,
+            IndexEntry.Canary => !world.Operator.Release.HasProjection,
             IndexEntry.ProjectionMarker => world.Operator.Release.HasProjection,
             _ => true,
         }

@@ -48,6 +48,6 @@ internal enum RarePath
     /// <summary>An instance has removed a projection's marker that another one had added.</summary>
     MarkerTakenOver,
 
-    RemovedWitness,
+    RemovedCanary,
     Restore,
 }

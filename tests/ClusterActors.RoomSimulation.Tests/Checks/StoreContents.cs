@@ -65,8 +65,8 @@ internal sealed class StoreContents(World world)
     {
         switch (IndexEntry.Of(entry))
         {
-            case IndexEntry.Witness:
-                world.Paths.Add(RarePath.RemovedWitness);
+            case IndexEntry.Canary:
+                world.Paths.Add(RarePath.RemovedCanary);
                 break;
             case IndexEntry.ProjectionMarker:
                 if (_markers.GetValueOrDefault(entry) != instance)

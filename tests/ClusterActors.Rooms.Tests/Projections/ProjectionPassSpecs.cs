@@ -156,7 +156,7 @@ public class ProjectionPassSpecs
         await using var rig = await new ProjectionRig().StartAsync();
         await rig.Rooms.Room.CallAsync(new Increment());
         await rig.SettlesAsync();
-        Assert.Equal([rig.Projection.Index.Witness], rig.Store.Alarms);
+        Assert.Equal([rig.Projection.Index.Canary], rig.Store.Alarms);
         await rig.CrashAsync();
 
         await using (var older = new RoomHarness(rig.Store).WithKeeper())
@@ -170,24 +170,24 @@ public class ProjectionPassSpecs
     }
 
     [Fact]
-    public async Task A_worker_without_the_room_type_removes_the_witness_only_while_another_has_that_type_without_the_projection()
+    public async Task A_worker_without_the_room_type_removes_the_canary_only_while_another_has_that_type_without_the_projection()
     {
         await using var rig = await new ProjectionRig().StartAsync();
-        var witness = rig.Projection.Index.Witness;
-        await Eventually.HoldsAsync(() => rig.Store.Alarms.Contains(witness), "the witness is stored");
+        var canary = rig.Projection.Index.Canary;
+        await Eventually.HoldsAsync(() => rig.Store.Alarms.Contains(canary), "the canary is stored");
         await rig.CrashAsync();
-        var later = witness with { Due = witness.Due + 1, Room = new RoomKey("auction", "lot") };
+        var later = canary with { Due = canary.Due + 1, Room = new RoomKey("auction", "lot") };
         await rig.Store.AddAlarmAsync(later, default);
         var fleet = new FleetView();
         await using var service = new RoomHarness(rig.Store, route: fleet.Over, services: services => services.AddRoom<AuctionRoom>()).WithKeeper();
 
-        await Eventually.HoldsAsync(() => !rig.Store.Alarms.Contains(later), "the scanner has passed the witness");
+        await Eventually.HoldsAsync(() => !rig.Store.Alarms.Contains(later), "the scanner has passed the canary");
         await service.FinishMessagesAsync();
-        Assert.Contains(witness, rig.Store.Alarms);
-        Assert.True(service.Runtime.Projections.KeepsWitness(witness));
+        Assert.Contains(canary, rig.Store.Alarms);
+        Assert.True(service.Runtime.Projections.KeepsCanary(canary));
 
         fleet.TypeOfOutsider = "script";
-        Assert.False(service.Runtime.Projections.KeepsWitness(witness));
+        Assert.False(service.Runtime.Projections.KeepsCanary(canary));
     }
 
     [Theory]
@@ -196,11 +196,11 @@ public class ProjectionPassSpecs
     [InlineData(false, true, false, false)] // a rollout has begun
     [InlineData(true, true, false, false)] // it goes on
     [InlineData(true, false, true, true)] // it has ended
-    public void A_pass_begins_again_when_the_last_worker_without_the_projection_has_gone(bool hadOutsiders, bool hasOutsiders, bool hasWitness, bool begins)
+    public void A_pass_begins_again_when_the_last_worker_without_the_projection_has_gone(bool hadOutsiders, bool hasOutsiders, bool hasCanary, bool begins)
     {
         var last = new ProjectionPass(Version: 5_000_000, StartedAt: 1) { EndedAt = 2, HasOutsiders = hadOutsiders };
 
-        var next = ProjectionPass.Needed(last, hasOutsiders, hasWitness, highest: 0, now: 3);
+        var next = ProjectionPass.Needed(last, hasOutsiders, hasCanary, highest: 0, now: 3);
 
         Assert.Equal((begins, begins, hasOutsiders), (next.Version > last.Version, next.EndedAt is null, next.HasOutsiders));
     }
@@ -225,7 +225,7 @@ public class ProjectionPassSpecs
             return this;
         }
 
-        public bool HasOutsiders(IndexEntry.Witness witness) => witness.ProjectedType == TypeOfOutsider;
+        public bool HasOutsiders(IndexEntry.Canary canary) => canary.ProjectedType == TypeOfOutsider;
 
         public void Send(RoomRequest request) => _local!.Send(request);
     }

@@ -107,7 +107,7 @@ public class ProjectionRemovalSpecs
             FollowsRollback = advised,
         };
 
-        var next = ProjectionPass.Needed(pass, hasOutsiders: false, hasWitness: false, highest: 0, now: 3);
+        var next = ProjectionPass.Needed(pass, hasOutsiders: false, hasCanary: false, highest: 0, now: 3);
 
         Assert.Equal((removes, advises), (next.OwesRemoval, next.FollowsRollback));
     }

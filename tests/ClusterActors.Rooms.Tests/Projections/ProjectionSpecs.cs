@@ -63,7 +63,7 @@ public class ProjectionSpecs
             await rig.Rooms.Room.CallAsync(new Increment());
         Assert.Equal(1, rig.Markers);
 
-        // The worker may add its witness once more meanwhile.
+        // The worker may add its canary once more meanwhile.
         Assert.InRange(added, 1, 2);
         gate.SetResult();
 
@@ -313,7 +313,7 @@ public class ProjectionSpecs
 
         var marker = index.NewMarker("a", now: 1_800_000_000_500);
 
-        Assert.Equal((0x4FAA794609257AFB, 1L), (index.Witness.Token, index.Witness.Due));
+        Assert.Equal((0x4FAA794609257AFB, 1L), (index.Canary.Token, index.Canary.Due));
         Assert.Equal((0xFD7A6B49D200, 1_800_000_000_000), (marker.Due, ProjectionIndex.TimeOf(marker)));
         Assert.True(marker.Due > IndexEntry.WorkMarker.All.Until);
     }

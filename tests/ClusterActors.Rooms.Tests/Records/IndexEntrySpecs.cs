@@ -34,13 +34,13 @@ public class IndexEntrySpecs
     }
 
     [Fact]
-    public void A_witness_has_the_name_and_the_hash_of_its_projection()
+    public void A_canary_has_the_name_and_the_hash_of_its_projection()
     {
-        var witness = new IndexEntry.Witness("script/TallyRows", 0x4FAA_7946_0925_7AFB);
+        var canary = new IndexEntry.Canary("script/TallyRows", 0x4FAA_7946_0925_7AFB);
 
-        Assert.Equal(new AlarmEntry(Shard: 11, Due: 1, Token: 0x4FAA_7946_0925_7AFB, new RoomKey("fleet.projection", "script/TallyRows")), witness.Stored);
-        Assert.Equal(witness, IndexEntry.Of(witness.Stored));
-        Assert.Equal(IndexOwner.Projection, witness.Owner);
+        Assert.Equal(new AlarmEntry(Shard: 11, Due: 1, Token: 0x4FAA_7946_0925_7AFB, new RoomKey("fleet.projection", "script/TallyRows")), canary.Stored);
+        Assert.Equal(canary, IndexEntry.Of(canary.Stored));
+        Assert.Equal(IndexOwner.Projection, canary.Owner);
     }
 
     [Fact]
