@@ -115,6 +115,20 @@ const specs = {
     assert.equal(world.sockets.length, 1 + 24);
   },
 
+  async "A connection whose heartbeats stop is left within a minute, and the next one has time for a large message"() {
+    const world = new World();
+    world.onsocket = socket => setImmediate(() => {
+      socket.open();
+      socket.say("clusteractors:heartbeat=0");
+    });
+    world.client({ worker: "w:1" });
+    await world.pass(210);
+    const [first, second] = world.states.filter(state => state.name === "waiting");
+    assert.equal(first?.why, "w:1 has sent no heartbeat for 50 s, so the connection is lost");
+    assert.equal(first.at, 50000);
+    assert.ok(second.at >= 200000, `${second.at}`);
+  },
+
   async "One that can be reached in no way is left within a minute, and not at the first failure"() {
     const world = new World();
     await world.connected();
