@@ -24,9 +24,9 @@ class FleetClient {
   // It counts checks instead of time, because timers stop while a laptop sleeps and slow down in a background tab.
   static #checkInterval = 5000; static #silentChecks = 5; static #probeTimeout = 10000;
 
-  // A worker that sends heartbeats is never silent for #lostChecks checks, so the connection is lost even if a second one opens.
-  // A script cannot see a large message that arrives slowly, so the next connection lasts for at least #graceChecks checks.
-  static #lostChecks = 10; static #graceChecks = 30;
+  // After #lostChecks checks without a heartbeat, the connection is lost even if a second one opens. A script cannot see a large
+  // message that is still arriving, so this exceeds the heartbeat interval plus the worker's default idle timeout of 120 s.
+  static #lostChecks = 30;
 
   // For #avoidTime ms, managers are asked to avoid a worker that was unreachable. At most #maxAvoided workers are named.
   static #avoidTime = 300000; static #maxAvoided = 16;
@@ -37,7 +37,7 @@ class FleetClient {
   // A page that was loaded over https may open only wss:// connections.
   static #secure = globalThis.location?.protocol === "https:";
 
-  #managers; #worker; #key; #token; #timeout; #webSocket; #closed = false; #nextGrace = 0;
+  #managers; #worker; #key; #token; #timeout; #webSocket; #closed = false;
   #socket = null;
   #spread = 0;
   #hasFailed = false;        // whether the last attempt to connect to a worker failed
@@ -169,8 +169,7 @@ class FleetClient {
   // Resolves with { why, code } when the connection has ended or the worker has stopped responding.
   #serve(link, target) {
     return new Promise(done => {
-      let silent = 0, suspicion = 0, missed = 0, hasHeartbeats = false, grace = this.#nextGrace;
-      this.#nextGrace = 0;
+      let silent = 0, suspicion = 0, missed = 0, hasHeartbeats = false;
       const end = (why, code) => {
         clearInterval(checks);
         this.#pending.delete(leave);
@@ -179,11 +178,8 @@ class FleetClient {
       };
       const leave = () => end("left");
       const checks = setInterval(async () => {
-        missed++;
-        if (--grace <= 0 && hasHeartbeats && missed >= FleetClient.#lostChecks) {
-          this.#nextGrace = FleetClient.#graceChecks;
+        if (hasHeartbeats && ++missed >= FleetClient.#lostChecks)
           return end(`${target.address} has sent no heartbeat for ${missed * FleetClient.#checkInterval / 1000} s, so the connection is lost`);
-        }
         if (++silent !== FleetClient.#silentChecks) return;
         const result = await this.#probe(target.address);
         if (silent < FleetClient.#silentChecks) return;  // a message has arrived meanwhile

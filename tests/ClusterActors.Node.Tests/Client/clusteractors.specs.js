@@ -115,18 +115,21 @@ const specs = {
     assert.equal(world.sockets.length, 1 + 24);
   },
 
-  async "A connection whose heartbeats stop is left within a minute, and the next one has time for a large message"() {
+  async "A large message may take as long as the worker allows, and a connection that stays silent for longer is left"() {
     const world = new World();
-    world.onsocket = socket => setImmediate(() => {
-      socket.open();
-      socket.say("clusteractors:heartbeat=0");
-    });
-    world.client({ worker: "w:1" });
-    await world.pass(210);
-    const [first, second] = world.states.filter(state => state.name === "waiting");
-    assert.equal(first?.why, "w:1 has sent no heartbeat for 50 s, so the connection is lost");
-    assert.equal(first.at, 50000);
-    assert.ok(second.at >= 200000, `${second.at}`);
+    await world.connected();
+    world.onsocket = socket => setImmediate(() => socket.open());
+    world.sockets[0].say("clusteractors:heartbeat=0");
+
+    // The message begins just before the next heartbeat, and takes the worker's whole idle timeout.
+    await world.pass(15 + 120);
+    world.sockets[0].say("large");
+    assert.deepEqual(world.messages, ["large"]);
+
+    await world.pass(150);
+    const waiting = world.states.find(state => state.name === "waiting");
+    assert.equal(waiting?.why, "w:1 has sent no heartbeat for 150 s, so the connection is lost");
+    assert.equal(waiting.at, (135 + 150) * 1000);
   },
 
   async "One that can be reached in no way is left within a minute, and not at the first failure"() {
