@@ -166,8 +166,8 @@ internal sealed class SilenceWatch : IAsyncDisposable
     private const int ChecksBeforePing = 4;
     private const int ChecksBeforeProbe = 5;
 
-    // Three heartbeats are missing by then, and a worker that has answered the probe after a pause has had time to send one.
-    private const int ChecksBeforeLoss = 10;
+    // A handler that blocks its event loop stops the heartbeats too, so wait for longer than the worker's default idle timeout.
+    private const int ChecksBeforeLoss = 30;
 
     private readonly FramedConnection _connection;
     private readonly Func<CancellationToken, Task<bool>> _probe;
@@ -199,17 +199,18 @@ internal sealed class SilenceWatch : IAsyncDisposable
         var silent = _connection.CheckSilence();
         try
         {
-            // CshBBrain servers cannot handle a ping (section 5).
-            if (silent == ChecksBeforePing && !_connection.IsCshBBrain)
-                await _connection.SendAsync(Opcode.Ping, [], _end.Token).ConfigureAwait(false);
-            if (silent == ChecksBeforeLoss && _connection.HasHeartbeats)
+            if (silent >= ChecksBeforeLoss && _connection.HasHeartbeats)
+            {
                 _connection.GiveUp($"has sent no heartbeat for {ChecksBeforeLoss * CheckInterval.Seconds} s, so the connection is lost");
-            if (silent != ChecksBeforeProbe)
                 return;
-            var isAlive = await _probe(_end.Token).ConfigureAwait(false);
-            if (isAlive && !_connection.HasHeartbeats)
-                _connection.SilentChecks = 0;
-            else if (!isAlive && _connection.SilentChecks >= ChecksBeforeProbe)
+            }
+
+            // CshBBrain servers cannot handle a ping (section 5).
+            if (silent % ChecksBeforeProbe == ChecksBeforePing && !_connection.IsCshBBrain)
+                await _connection.SendAsync(Opcode.Ping, [], _end.Token).ConfigureAwait(false);
+            if (silent == 0 || silent % ChecksBeforeProbe != 0)
+                return;
+            if (!await _probe(_end.Token).ConfigureAwait(false) && _connection.SilentChecks >= silent)
                 _connection.GiveUp("has stopped responding and accepts no new connection");
         }
         catch (Exception failure) when (failure is LinkException or OperationCanceledException or ObjectDisposedException)

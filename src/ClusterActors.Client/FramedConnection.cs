@@ -73,7 +73,7 @@ internal sealed class FramedConnection : IAsyncDisposable
     public TimeSpan? ReconnectWithin { get; private set; }
 
     /// <summary>Consecutive calls of <see cref="CheckSilence"/> that found no new data.</summary>
-    public int SilentChecks { get; set; }
+    public int SilentChecks { get; private set; }
 
     /// <summary>Bytes that arrived ahead of the first frame, for the handshake.</summary>
     public ReceiveBuffer Received => _received;

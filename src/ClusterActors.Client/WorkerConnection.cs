@@ -39,8 +39,8 @@ public sealed class WorkerConnection : IAsyncDisposable
         SendAsync(Opcode.Binary, payload, cancellation);
 
     /// <summary>
-    /// Receives the next message, and replies to pings and a close meanwhile. A hung or unreachable worker, or a lost
-    /// connection, is detected within a minute.
+    /// Receives the next message, and replies to pings and a close meanwhile. A hung or unreachable worker is detected
+    /// within a minute, and a connection that was lost behind a proxy after 150 s.
     /// </summary>
     /// <exception cref="ConnectionLostException">The worker closed, or the connection failed.</exception>
     public async Task<WorkerMessage> ReceiveAsync(CancellationToken cancellation = default)

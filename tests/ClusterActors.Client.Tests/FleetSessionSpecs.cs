@@ -107,11 +107,12 @@ public class FleetSessionSpecs
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_session_leaves_a_connection_whose_heartbeats_have_stopped_although_the_worker_accepts_others(bool hasHeartbeats)
+    [InlineData(true, 125, false)]
+    [InlineData(true, 150, true)]
+    [InlineData(false, 150, false)]
+    public async Task A_connection_is_left_after_150_seconds_without_heartbeats_although_the_worker_accepts_others(bool hasHeartbeats, int seconds, bool isLost)
     {
-        var (time, probed, waited) = (new FakeTimeProvider(), new TaskCompletionSource(), new TaskCompletionSource());
+        var (time, probes, waited) = (new FakeTimeProvider(), 0, new TaskCompletionSource());
         await using var worker = ScriptedServer.Start(
             async connection =>
             {
@@ -120,31 +121,27 @@ public class FleetSessionSpecs
                     await connection.SendAsync([0x89, 25, .. "clusteractors:heartbeat=0"u8]);
                 await connection.SendTextAsync("welcome");
                 await waited.Task;
-                if (hasHeartbeats)
+                if (isLost)
                     return;
                 await connection.SendTextAsync("that took a while");
                 await connection.ReadToEndAsync();
             },
-            async connection =>
-            {
-                await connection.AcceptAsync();
-                await connection.FinishAsync();
-                probed.SetResult();
-            },
-            connection => connection.ReadToEndAsync());
+            AnswerProbeAsync, AnswerProbeAsync, AnswerProbeAsync, AnswerProbeAsync, AnswerProbeAsync, AnswerProbeAsync);
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Allocation(worker.Address)));
         await using var managers = new ManagerClient([manager.Address], time: time);
         await using var link = await new FleetClient(managers, time: time).ConnectAsync();
         Assert.Equal("welcome", (await link.ReceiveAsync()).Text);
         var next = link.ReceiveAsync();
 
-        time.Advance(TimeSpan.FromSeconds(25));
-        await probed.Task;
-        time.Advance(TimeSpan.FromSeconds(25));
-        waited.SetResult();
+        for (var round = 1; round <= seconds / 25; round++)
+        {
+            time.Advance(TimeSpan.FromSeconds(25));
+            await Eventually.HoldsAsync(() => next.IsCompleted || Volatile.Read(ref probes) == round, "the client probes the worker or leaves");
+        }
 
-        if (hasHeartbeats)
-            Assert.Contains("has sent no heartbeat for 50 s", (await Assert.ThrowsAsync<ConnectionLostException>(() => next)).Message);
+        waited.SetResult();
+        if (isLost)
+            Assert.Contains("has sent no heartbeat for 150 s", (await Assert.ThrowsAsync<ConnectionLostException>(() => next)).Message);
         else
             Assert.Equal("that took a while", (await next).Text);
 
@@ -157,6 +154,13 @@ public class FleetSessionSpecs
                 return closing.IsCompleted;
             },
             "the connection closes");
+
+        async Task AnswerProbeAsync(ScriptedConnection connection)
+        {
+            await connection.AcceptAsync();
+            await connection.FinishAsync();
+            Interlocked.Increment(ref probes);
+        }
     }
 
     [Theory]
