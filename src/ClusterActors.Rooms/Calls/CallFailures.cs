@@ -22,7 +22,7 @@ internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
         return new RoomException(RoomError.Refused, reply.Error ?? "")
         {
             Code = RoomNames.IsName(code) ? code : null,
-            MayHaveHappened = mayHaveHappened || effects.CountAsOwn,
+            MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
             IsDenial = reply.IsDenial,
             Scope = call.Command ?? CommandScope.None,
         };
@@ -50,7 +50,7 @@ internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
             : "It has saved nothing.";
         return new RoomException(error, $"The call {call.Body.Name} to {call.Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
-            MayHaveHappened = mayHaveHappened || effects.CountAsOwn,
+            MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
             HasNestedEffects = effects.AreNested,
             ExceptionType = exceptionType,
         };
