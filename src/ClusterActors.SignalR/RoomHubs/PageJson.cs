@@ -1,9 +1,11 @@
 using System.Collections;
+using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Actors.Rooms;
+using ClusterActors.Protocol;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Json;
@@ -95,7 +97,9 @@ internal sealed class PageJson
         }
     }
 
-    private static RoomException Invalid(string path, string problem) => RoomHub.Refusal($"The input is invalid at {path}. {problem}", "invalid-argument");
+    // Both parts can repeat a name that the page has sent.
+    private static RoomException Invalid(string path, string problem) => RoomHub.Refusal(
+        Wording.WithoutControls($"The input is invalid at {Wording.Shortened(path, 200)}. {Wording.Shortened(problem, 400)}"), "invalid-argument");
 
     private static IEnumerable? ItemsOf(object collection, JsonTypeInfoKind kind) =>
         kind == JsonTypeInfoKind.Dictionary ? (collection as IDictionary)?.Values : collection as IEnumerable;
@@ -103,7 +107,11 @@ internal sealed class PageJson
     private static bool MustBeSent(JsonPropertyInfo property)
     {
         var isIgnored = property is { Get: null, Set: null };
-        return !isIgnored && !property.IsExtensionData && !property.IsSetNullable && property.AssociatedParameter?.HasDefaultValue != true;
+
+        // The default of an ImmutableArray throws when it is read.
+        var hasDefault = property.AssociatedParameter is { HasDefaultValue: true }
+            && !(property.PropertyType.IsGenericType && property.PropertyType.GetGenericTypeDefinition() == typeof(ImmutableArray<>));
+        return !isIgnored && !property.IsExtensionData && !property.IsSetNullable && !hasDefault;
     }
 
     // The serializer requires only members with a setter. That of a constructor's parameter is never called.

@@ -85,6 +85,9 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
             "integer" when type.Underlying.IsEnum => PrintNumbersOf(type.Underlying),
             "integer" or "number" when direction.IsInput => numbers.HasFlag(JsonNumberHandling.AllowReadingFromString) ? "number | string" : "number",
             "integer" or "number" => numbers.HasFlag(JsonNumberHandling.WriteAsString) ? "string" : "number",
+
+            // Flags without a name for none of them are written as a number when none is set.
+            "string" when type.Underlying.IsEnum && !Enum.IsDefined(type.Underlying, Enum.ToObject(type.Underlying, 0)) => "string | 0",
             "string" => "string",
             "boolean" => "boolean",
             _ => Unknown,

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.Builder;
@@ -33,11 +34,15 @@ public sealed class Bank() : RoomHubSite(AddRooms, Map)
         public int Litres { get; } = litres >= 0 ? litres : throw new ArgumentOutOfRangeException(nameof(litres));
     }
 
+    public sealed record Gift(ImmutableArray<string> Cards = default);
+
     public record Order(string Name, List<string> Tags, Dictionary<string, Box<string>> Boxes, double Weight, Speed Speed) : IRoomCall
     {
         public int Count { get; init; } = 1;
 
         public Size? Size { get; init; }
+
+        public Gift? Gift { get; init; }
 
         public bool IsPaid { get; private init; }
     }

@@ -110,6 +110,7 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
     [InlineData("\"name\":\"tea\",", "", "'name'")]
     [InlineData(",\"count\":7", "", "'count'")]
     [InlineData("{\"value\":\"c\"}", "{}", "at $.boxes[*].value.")]
+    [InlineData("7", "7,\"gift\":{}", "'cards'")]
     [InlineData("7", "7,\"size\":{}", "'litres'")]
     [InlineData("7", "7,\"size\":{\"litres\":-1}", "A value is not allowed.")]
     [InlineData("\"tea\"", "null", "at $.name.")]
@@ -136,6 +137,17 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
 
         Assert.Contains(place, refusal.Message, StringComparison.Ordinal);
         Assert.Equal(7, (await CallAsync(ann, "account", id, "Balance")).GetInt32());
+    }
+
+    [Fact]
+    public async Task A_refusal_repeats_only_a_short_and_printable_part_of_the_input()
+    {
+        await using var ann = await bank.ConnectAsync("ann");
+
+        var refusal = await AssertRefusedAsync("invalid-argument", CallAsync(ann, "cart", null, "Put", $$"""{"a\nb{{new string('c', 9000)}}":1}"""));
+
+        Assert.InRange(refusal.Message.Length, 1, 1000);
+        Assert.DoesNotContain('\n', refusal.Message);
     }
 
     [Fact]

@@ -23,6 +23,14 @@ public static class Zoo
         Flies = 2,
     }
 
+    [Flags]
+    [JsonConverter(typeof(JsonStringEnumConverter))]
+    public enum Moods
+    {
+        Hungry = 1,
+        Tired = 2,
+    }
+
     public abstract record Animal(string Name);
 
     public sealed record Lion(string Name, int ManeLength) : Animal(Name);
@@ -77,6 +85,8 @@ public static class Zoo
         Code Code,
         JsonElement Raw)
     {
+        public Moods NoMood { get; init; }
+
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public string? Remark { get; init; }
     }

@@ -84,6 +84,7 @@ export type Everything = {
   readonly rooms: ClusterActors_SignalR_Tests_RoomHubs_Zoo_Rooms;
   readonly code: unknown;
   readonly raw: unknown;
+  readonly noMood: string | 0;
   readonly remark?: string | null;
 };
 
@@ -115,6 +116,7 @@ export type EverythingInput = {
   readonly rooms: RoomsInput;
   readonly code: unknown;
   readonly raw: unknown;
+  readonly noMood: string | 0;
   readonly remark?: string | null;
 };
 
