@@ -48,6 +48,9 @@ public class NewRightSpecs
 
         await room.CallAsync(new Post('c', sharedBytes, ownBytes));
         await PollAsync(host, new() { [Right] = Topics.OfRight("ann") });
+
+        // The room checks the right before it runs another call.
+        await room.CallAsync(new Post('c', sharedBytes, ownBytes));
         for (var polls = 0; !_received.ContainsKey(Right); polls++)
         {
             Assert.True(polls < 200, "The right does not arrive.");
