@@ -3,30 +3,36 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Calls;
 
-/// <summary>What a call may have changed apart from its own room: through its calls to other rooms, or in a run before it started anew.</summary>
-/// <param name="AreNested">Whether there may be such effects.</param>
-/// <param name="MayHaveHappened">Whether they make the call one that may have happened.</param>
-internal readonly record struct CallEffects(bool AreNested, bool MayHaveHappened)
+/// <summary>Accounts for what a call may have changed, on behalf of the turn and the command that have made it.</summary>
+/// <param name="Outer">The calls of that turn.</param>
+/// <param name="Command">The calls of that command or HTTP request.</param>
+/// <param name="IsQuery">Whether the call can have no effect.</param>
+internal readonly record struct CallEffects(INestedCalls? Outer, CommandScope? Command, bool IsQuery)
 {
-    /// <summary>Returns those of a call that starts anew. Its earlier run may have called other rooms before its worker crashed.</summary>
-    public static CallEffects AfterRestart(in OutgoingCall call) => new(!call.IsQuery, !call.IsQuery);
+    /// <summary>Whether it may have had effects apart from its own room: through its calls to other rooms, or in a run before it started anew.</summary>
+    public bool AreNested { get; private init; }
 
-    /// <summary>Adds what a reply tells. The senders of requests other than calls decide by what the room itself has saved.</summary>
-    public CallEffects After(RoomReply reply, in OutgoingCall call) =>
-        reply.MayHaveEffects && !call.IsQuery ? new(AreNested: true, MayHaveHappened || call.Body is CallRequest or JobCallRequest) : this;
+    /// <summary>Whether those make it a call that may have happened.</summary>
+    public bool MayHaveHappened { get; private init; }
 
-    /// <summary>Tells the turn and the command that have made a call if it has ended without any effect.</summary>
-    /// <param name="call">The call.</param>
+    /// <summary>Notes such effects. The senders of requests other than calls decide by what the room itself has saved.</summary>
+    public CallEffects WithNested(RequestBody body) =>
+        IsQuery ? this : this with { AreNested = true, MayHaveHappened = MayHaveHappened || body is CallRequest or JobCallRequest };
+
+    /// <summary>Notes that the call starts anew. Its earlier run may have called other rooms before its worker crashed.</summary>
+    public CallEffects AfterRestart() => this with { AreNested = !IsQuery, MayHaveHappened = !IsQuery };
+
+    /// <summary>Tells the turn and the command if the call has ended without any effect.</summary>
     /// <param name="reply">Its final reply, if it has one.</param>
-    /// <param name="mayHaveHappened">Whether an attempt without a reply may have run.</param>
-    public void Report(in OutgoingCall call, RoomReply? reply, bool mayHaveHappened)
+    /// <param name="mayHaveRun">Whether an attempt without a reply may have run.</param>
+    public void Report(RoomReply? reply, bool mayHaveRun)
     {
         if (reply is { HasOnlyRead: true })
-            call.Outer?.NoteRead();
-        var mayHaveSaved = mayHaveHappened || reply is { Status: RoomStatus.Done, IsRecorded: true, HasOnlyRead: false };
-        if ((mayHaveSaved && !call.IsQuery) || MayHaveHappened)
+            Outer?.NoteRead();
+        var mayHaveSaved = mayHaveRun || reply is { Status: RoomStatus.Done, IsRecorded: true, HasOnlyRead: false };
+        if ((mayHaveSaved && !IsQuery) || MayHaveHappened)
             return;
-        call.Outer?.NoteNoEffect();
-        call.Command?.NoteNoEffect();
+        Outer?.NoteNoEffect();
+        Command?.NoteNoEffect();
     }
 }

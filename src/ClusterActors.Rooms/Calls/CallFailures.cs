@@ -4,9 +4,10 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.Calls;
 
 /// <summary>Words the exceptions of a call that has ended.</summary>
-/// <param name="call">The call.</param>
+/// <param name="room">Its room.</param>
+/// <param name="body">Its request.</param>
 /// <param name="effects">What it may have changed elsewhere.</param>
-internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
+internal readonly struct CallFailures(RoomKey room, RequestBody body, CallEffects effects)
 {
     public const string ReplyWasQueued = "Its reply was waiting behind others for the network, which is overloaded";
 
@@ -24,7 +25,7 @@ internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
             Code = RoomNames.IsName(code) ? code : null,
             MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
             IsDenial = reply.IsDenial,
-            Scope = call.Command ?? CommandScope.None,
+            Scope = effects.Command ?? CommandScope.None,
         };
     }
 
@@ -33,7 +34,7 @@ internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
     {
         var (error, type) = reply.ErrorType == RoomReply.CycleType ? (RoomError.Cycle, null) : (ErrorOf(reply.Status), reply.ErrorType);
         var problem = reply.Error ?? $"The room replied with status {reply.Status}.";
-        if (reply.Status == RoomStatus.Unknown && call.Body.Envelope is { IsRequired: true })
+        if (reply.Status == RoomStatus.Unknown && body.Envelope is { IsRequired: true })
             problem += " A worker of version 0.9 or earlier runs no call with a key or a caller, so finish an upgrade before you use them.";
         return Of(error, problem, mayHaveHappened, type);
     }
@@ -44,11 +45,11 @@ internal readonly struct CallFailures(OutgoingCall call, CallEffects effects)
 
     public RoomException Of(RoomError error, string problem, bool mayHaveHappened, string? exceptionType = null)
     {
-        mayHaveHappened &= !call.IsQuery;
+        mayHaveHappened &= !effects.IsQuery;
         var outcome = mayHaveHappened ? "It may have taken effect."
             : effects.AreNested ? "It has saved nothing, but an earlier run of it or one of its calls to other rooms may have taken effect."
             : "It has saved nothing.";
-        return new RoomException(error, $"The call {call.Body.Name} to {call.Room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
+        return new RoomException(error, $"The call {body.Name} to {room} failed. {problem}{(problem.EndsWith('.') ? "" : ".")} {outcome}")
         {
             MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
             HasNestedEffects = effects.AreNested,

@@ -31,11 +31,11 @@ internal readonly struct NoReply;
 /// <remarks>
 /// The caller's thread begins it, a room or the link replies, and the sweeps of the <see cref="RoomCaller"/> drive its retries.
 /// The thread that has ended it reads its outcome without the lock, because that cannot change any more.
+/// It is its own lock, because each further object and field adds measurably to the cost of a local call.
 /// </remarks>
 internal abstract class PendingCall : IRoomReplyTarget
 {
-    private readonly Lock _lock = new();
-    private readonly OutgoingCall _call;
+    private readonly RequestBody _body;
     private CallState _state;
     private CallEffects _effects;
     private ReplyRoute? _announcedOn;
@@ -44,13 +44,15 @@ internal abstract class PendingCall : IRoomReplyTarget
     protected PendingCall(RoomCaller caller, in OutgoingCall call)
     {
         Owner = caller;
+        Room = call.Room;
         Hash = call.Room.GetHashCode();
-        _call = call;
+        _body = call.Body;
+        _effects = new CallEffects(call.Outer, call.Command, call.IsQuery);
         var timeout = call.Deadline - call.SentAt;
         _state = new CallState(call.Body.Kind, call.IsQuery, timeout, Deadline: caller.Clock.Uptime + timeout);
     }
 
-    public RoomKey Room => _call.Room;
+    public RoomKey Room { get; }
 
     public int Hash { get; }
 
@@ -67,22 +69,22 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         get
         {
-            lock (_lock)
+            lock (this)
                 return _state.HasReply;
         }
     }
 
     protected RoomCaller Owner { get; }
 
-    private CallFailures Failures => new(_call, _effects);
+    private CallFailures Failures => new(Room, _body, _effects);
 
-    public void Begin(RoomCallId id, CancellationToken cancellation)
+    public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
     {
-        Request = new RoomRequest(_call.Room, _call.Body, id, _call.SentAt, _call.Deadline)
+        Request = new RoomRequest(call.Room, call.Body, id, call.SentAt, call.Deadline)
         {
-            Callers = _call.Callers,
-            Trace = _call.Trace,
-            IsResend = _call.IsResend,
+            Callers = call.Callers,
+            Trace = call.Trace,
+            IsResend = call.IsResend,
             ReplyTo = this,
         };
         _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
@@ -93,7 +95,7 @@ internal abstract class PendingCall : IRoomReplyTarget
     public void Attempt(long now)
     {
         CallStep step;
-        lock (_lock)
+        lock (this)
             (_state, step) = _state.Attempt(now);
         Send(step);
     }
@@ -106,7 +108,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         CallState state;
         CallStep step;
         Whereabouts whereabouts;
-        lock (_lock)
+        lock (this)
         {
             (_state, step) = _state.OnTick(now, whereabouts = Locate(now));
             state = _state;
@@ -123,14 +125,14 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <inheritdoc cref="CallState.OnWorkerLost"/>
     public void OnWorkerLost()
     {
-        lock (_lock)
+        lock (this)
             _state = _state.OnWorkerLost();
     }
 
     /// <summary>Notes that a result waits in another worker's queue, so that a further attempt would be in vain.</summary>
     public void NoteAnnounced(ReplyRoute route)
     {
-        lock (_lock)
+        lock (this)
             (_state, _announcedOn) = (_state.OnAnnounced(), route);
     }
 
@@ -138,13 +140,13 @@ internal abstract class PendingCall : IRoomReplyTarget
     public void OnReply(RoomReply reply)
     {
         if (reply is { Status: RoomStatus.InProgress, Json: [_, ..] push })
-            (_call.Body as WatchRequest)?.OnPush?.Invoke(push);
+            (_body as WatchRequest)?.OnPush?.Invoke(push);
         var now = Owner.Clock.Uptime;
         CallStep step;
-        lock (_lock)
+        lock (this)
         {
-            if (_state.Phase != CallPhase.Ended)
-                _effects = _effects.After(reply, _call);
+            if (reply.MayHaveEffects && _state.Phase != CallPhase.Ended)
+                _effects = _effects.WithNested(_body);
             if (reply.Status == RoomStatus.Done)
                 _announcedOn = null;
             (_state, step) = _state.OnReply(reply, now);
@@ -186,12 +188,12 @@ internal abstract class PendingCall : IRoomReplyTarget
         if (step == CallStep.Send)
             Owner.Send(Request!);
         else if (step == CallStep.Resend)
-            Owner.Send(Request! with { IsResend = true, CanRestart = _call.Body is CallRequest { Envelope: not { Key: not null } } });
+            Owner.Send(Request! with { IsResend = true, CanRestart = _body is CallRequest { Envelope: not { Key: not null } } });
     }
 
     private bool TryEnd()
     {
-        lock (_lock)
+        lock (this)
         {
             var hadEnded = _state.Phase == CallPhase.Ended;
             _state = _state.End();
@@ -205,7 +207,7 @@ internal abstract class PendingCall : IRoomReplyTarget
         if (!TryEnd())
             return;
         Owner.Release(this);
-        _effects.Report(_call, reply: null, mayHaveHappened: true);
+        _effects.Report(reply: null, mayHaveRun: true);
         SetCanceled(token);
     }
 
@@ -213,12 +215,19 @@ internal abstract class PendingCall : IRoomReplyTarget
     /// <remarks>The key lets the new run repeat the calls of an earlier one under their first keys. It also makes the room store the whole reply.</remarks>
     private void Restart(long now)
     {
-        var cancellation = _cancellation.Token;
+        var (request, cancellation) = (Request!, _cancellation.Token);
         _cancellation.Unregister();
-        var envelope = (_call.Body.Envelope ?? new Envelope(Caller.None, IsRequired: false)) with { Key = KeyHashes.Outer(Request!) };
-        var next = NewSuccessor(_call with { Body = _call.Body.In(envelope), SentAt = _call.Deadline - (_state.Deadline - now), IsResend = true });
-        next._effects = CallEffects.AfterRestart(_call);
-        Owner.Restart(this, next, cancellation);
+        var envelope = (_body.Envelope ?? new Envelope(Caller.None, IsRequired: false)) with { Key = KeyHashes.Outer(request) };
+        var call = new OutgoingCall(Room, _body.In(envelope), SentAt: request.Deadline - (_state.Deadline - now), request.Deadline)
+        {
+            Callers = request.Callers,
+            Trace = request.Trace,
+            IsResend = true,
+            IsQuery = _state.IsQuery,
+        };
+        var next = NewSuccessor(call);
+        next._effects = _effects.AfterRestart();
+        Owner.Restart(this, next, call, cancellation);
     }
 
     private void Finish(RoomReply reply)
@@ -248,13 +257,13 @@ internal abstract class PendingCall : IRoomReplyTarget
     {
         Owner.Release(this);
         _cancellation.Unregister();
-        _effects.Report(_call, reply, _state.MayHaveHappened);
+        _effects.Report(reply, _state.MayHaveHappened);
     }
 
     private void Throw(RoomException failure)
     {
         // No caller waits for a start, and version 0.8 refuses it.
-        if (_call.Body is not StartRequest)
+        if (_body is not StartRequest)
             Owner.Monitor?.CallFailed(Room.Type, Room.Id, failure);
         SetException(failure);
     }

@@ -78,16 +78,16 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
         if (TakeSlot(pending) is { } problem)
             pending.Fail(RoomError.Overloaded, problem);
         else
-            Begin(pending, cancellation);
+            Begin(pending, call, cancellation);
         return pending.Task;
     }
 
     /// <summary>Gives the slot of a call that has ended to its successor. The keys of its nested calls belong to that slot.</summary>
-    public void Restart(PendingCall ended, PendingCall next, CancellationToken cancellation)
+    public void Restart(PendingCall ended, PendingCall next, in OutgoingCall call, CancellationToken cancellation)
     {
         next.Slot = ended.Slot;
         Interlocked.Exchange(ref _slots[next.Slot], next);
-        Begin(next, cancellation);
+        Begin(next, call, cancellation);
     }
 
     /// <summary>Makes a room look at its alarms, and waits until its record is written.</summary>
@@ -192,7 +192,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
 
     private PendingCall? Find(RoomCallId id) => (uint)id.Slot < Slots && Volatile.Read(ref _slots[id.Slot]) is { } call && call.Request?.Id == id ? call : null;
 
-    private void Begin(PendingCall pending, CancellationToken cancellation)
+    private void Begin(PendingCall pending, in OutgoingCall call, CancellationToken cancellation)
     {
         if (_isStopped)
         {
@@ -200,7 +200,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
             return;
         }
 
-        pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), cancellation);
+        pending.Begin(new RoomCallId(_id, pending.Slot, Interlocked.Increment(ref _sequence)), call, cancellation);
         ScheduleSweep();
     }
 
