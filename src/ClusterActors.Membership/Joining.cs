@@ -13,6 +13,9 @@ internal static class Joining
     /// <summary>The maximum number of seed nodes in a join.</summary>
     public const int MaxSeeds = 10;
 
+    /// <summary>After this many ticks, a node that has found no cluster queries only once a second.</summary>
+    public const int MaxEarlyTicks = 50;
+
     /// <summary>
     /// The delay before this node may form a cluster. It gives workers time to reconnect to a restarted manager and report
     /// its previous cluster, because there may be no other manager to do so.
@@ -62,7 +65,15 @@ internal static class Joining
             : (next, null);
     }
 
-    /// <summary>Called once a second.</summary>
+    /// <summary>
+    /// Whether the next tick should not wait for the whole second. A node that has just started may get its first link,
+    /// become the leader or find a new cluster at any moment. It waits for all replies, because a new query discards those
+    /// that are in flight.
+    /// </summary>
+    public static bool TicksEarly(MembershipState state) =>
+        state is { IsMember: false, TriedAt: null, Ticks: < MaxEarlyTicks } && HaveAllReplied(state);
+
+    /// <summary>Called once a second, and sooner while <see cref="TicksEarly"/> holds.</summary>
     public static (MembershipState State, ImmutableArray<MembershipEffect> Effects) Tick(MembershipState state, TimeSpan now)
     {
         if (state.HasEnded)
@@ -103,9 +114,12 @@ internal static class Joining
     private static bool MayForm(MembershipState state, TimeSpan now) =>
         state.IsLeader
         && (now >= FormAfter || state is { HasHosts: true, IsFirstLeader: true })
-        && state.Asked is { } asked
-        && asked.All(manager => state.Reports.GetValueOrDefault(manager.ToString()) is { } report && report.At >= state.AskedAt)
+        && HaveAllReplied(state)
         && state.Reports.Values.All(report => !report.Forming && !Others(report.Members, state.Self).Any());
+
+    private static bool HaveAllReplied(MembershipState state) =>
+        state.Asked is { } asked
+        && asked.All(manager => state.Reports.GetValueOrDefault(manager.ToString()) is { } report && report.At >= state.AskedAt);
 
     private static (MembershipState State, MembershipEffect? Effect) TryJoin(MembershipState state, ImmutableArray<Address> members, TimeSpan now)
     {

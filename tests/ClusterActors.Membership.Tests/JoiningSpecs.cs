@@ -37,6 +37,35 @@ public class JoiningSpecs
             Assert.Empty(_node.Pass(1, First).Answer(First, "a").Pass(5, First).Skip().Pass(100, First).TakeMoves());
     }
 
+    public class A_starting_node
+    {
+        private readonly JoiningDriver _node = new();
+
+        [Fact]
+        public void Ticks_early_while_it_has_no_link() => Assert.True(Joining.TicksEarly(_node.Pass(1).State));
+
+        [Fact]
+        public void Ticks_early_only_after_every_manager_has_replied_to_the_newest_query()
+        {
+            Assert.False(Joining.TicksEarly(_node.Pass(1, First, Second).Answer(First).State));
+            Assert.True(Joining.TicksEarly(_node.Answer(Second).State));
+            Assert.False(Joining.TicksEarly(_node.Pass(1, First, Second).Answer(Second).State));
+        }
+
+        [Fact]
+        public void Does_not_tick_early_during_a_join() => Assert.False(Joining.TicksEarly(_node.Pass(1, First).Answer(First, "a").State));
+
+        [Fact]
+        public void Does_not_tick_early_as_a_member() => Assert.False(Joining.TicksEarly(_node.Pass(1).BecomesMember().State));
+
+        [Fact]
+        public void Stops_ticking_early_if_it_finds_no_cluster()
+        {
+            Assert.True(Joining.TicksEarly(_node.Pass(Joining.MaxEarlyTicks - 1, First).Answer(First).State));
+            Assert.False(Joining.TicksEarly(_node.Pass(1, First).Answer(First).State));
+        }
+    }
+
     public class Addresses
     {
         private readonly JoiningDriver _node = new();

@@ -19,6 +19,26 @@ public static class MembershipActorSpecs
         }
 
         [Fact]
+        public async Task Queries_again_soon_after_a_manager_has_replied_that_it_knows_no_cluster()
+        {
+            const int Rounds = 15;
+            var manager = new HostAndPort("10.0.0.1", 9292);
+            await Gateway.ExpectMsgAsync<GatewayCommands.AskCluster>(Eventually.Limit);
+
+            // The regular ticks alone would need a second for each round.
+            await WithinAsync(TimeSpan.FromSeconds(Rounds - 3), async () =>
+            {
+                for (var round = 0; round < Rounds; round++)
+                {
+                    Advance(0.05);
+                    Membership.Tell(new GatewayEvents.ClusterAsked([manager]));
+                    Membership.Tell(new GatewayEvents.ClusterAnswered(manager, [], Forming: false));
+                    await Gateway.ExpectMsgAsync<GatewayCommands.AskCluster>(Eventually.Limit);
+                }
+            });
+        }
+
+        [Fact]
         public async Task The_leader_forms_a_cluster_and_notifies_its_manager()
         {
             Duty.Begin();
