@@ -73,11 +73,13 @@ site_syncs() { # SIDE : of the embedded store. Tracepoints make all system calls
 
 site_profile() { # SIDE : keeps the load up while the command runs
   local pids profiler
+  local -a load=(run "$APPLICATION_RATE")
+  [[ $APPLICATION_PROFILED == cpu ]] || load=(keep "$APPLICATION_IN_FLIGHT")
   pids=$(echo ${site_pids[$1]} | tr ' ' ,)
   say "    $1: instances $pids, HTTP ports${site_ports[$1]}, logs in $work"
   PIDS=$pids bash -c "$APPLICATION_PROFILER" >&2 &
   profiler=$! running+=("$!")
-  while kill -0 "$profiler" 2>/dev/null; do site_load "$1" run "$APPLICATION_RATE" "$APPLICATION_SECONDS" || return 1; done
+  while kill -0 "$profiler" 2>/dev/null; do site_load "$1" "${load[@]}" "$APPLICATION_SECONDS" || return 1; done
   wait "$profiler"
 }
 

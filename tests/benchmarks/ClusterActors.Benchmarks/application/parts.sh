@@ -23,6 +23,7 @@ APPLICATION_CROWD=${APPLICATION_CROWD:-5000}          # pages in the part crowd,
 APPLICATION_READS=${APPLICATION_READS:-100}           # reads a second in the part freeze
 APPLICATION_DOCUMENT=${APPLICATION_DOCUMENT:-50000}   # the bytes of each
 APPLICATION_PROFILER=${APPLICATION_PROFILER:-sleep 60} # the command of the part profile, in which $PIDS has the instances, separated by commas
+APPLICATION_PROFILED=${APPLICATION_PROFILED:-cpu}     # or rate: the part whose load the part profile keeps up
 APPLICATION_SETTLE=${APPLICATION_SETTLE:-20}          # seconds from the load to the first idle time in the part weight
 APPLICATION_REST=${APPLICATION_REST:-240}             # and to the second; 0: there is none
 APPLICATION_IDLE=${APPLICATION_IDLE:-15}              # the length of each
@@ -120,7 +121,8 @@ application() {
   kinds=$(sed 's/,[^ ]*//g' <<<"$APPLICATION_SIDES")
   APPLICATION_SIDES=$kinds each_is_one_of APPLICATION_SIDES "$APPLICATION_KINDS" \
     && each_is_one_of APPLICATION_PARTS 'cpu rate standbys profile crash crowd freeze start weight' \
-    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list' && each_is_one_of APPLICATION_BUILD 'publish build' && on_a_disk || return 1
+    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list' && each_is_one_of APPLICATION_BUILD 'publish build' \
+    && each_is_one_of APPLICATION_PROFILED 'cpu rate' && on_a_disk || return 1
   for name in APPLICATION_{FLEETS,WARM,TURNS,IN_FLIGHT,RATE,CROWD,READS,DOCUMENT}; do
     [[ ${!name} =~ ^[1-9][0-9]*$ ]] || { say "$name is ${!name}, but must be a whole number above 0"; return 1; }
   done
