@@ -15,7 +15,7 @@ internal sealed class LockoutWatch(LeadershipGate gate, Readiness readiness, boo
     private static readonly Impairment Unready = new(
         "this node cannot join the Akka.Cluster in which other nodes run the rooms and actors; check that akkaPort is open between all nodes", IsLocal: true);
 
-    /// <summary>Called once a second.</summary>
+    /// <summary>Called on each tick, which is once a second while it counts.</summary>
     public void Check(MembershipState member, bool hasLease, ILoggingAdapter log)
     {
         if (gate.Newest is not { } newest || readiness.IsLeaving)
