@@ -154,7 +154,7 @@ internal sealed record EndState
     public EndStep OnSilent(TimeSpan? pongTimeout) => Liveness switch
     {
         // These phases have a deadline of their own, which the wait for a pong would replace.
-        _ when Phase is EndPhase.DrainingWithLimit or EndPhase.Gone or EndPhase.Seeking or EndPhase.GracePerCall => Do(),
+        _ when Phase is EndPhase.DrainingWithLimit or EndPhase.Gone or EndPhase.Seeking => Do(),
         Liveness.Active => In(Liveness.Pinged).Wait(pongTimeout, EndEffect.Ping),
         Liveness.Probed => In(Liveness.ProbePinged).Wait(IdleConnectionProbe.ProbeTimeout, EndEffect.Ping),
         _ => Do(),

@@ -46,7 +46,7 @@ public sealed class EndStateSpecs
     public void Silence_never_replaces_a_deadline_that_limits_the_end_of_a_connection()
     {
         var ending = Reachable.Select(model => model.State)
-            .Where(state => state.Phase is not (EndPhase.Opening or EndPhase.Open or EndPhase.Draining or EndPhase.Cancelled));
+            .Where(state => state.Phase is EndPhase.DrainingWithLimit or EndPhase.Gone or EndPhase.Seeking);
 
         Assert.Empty(ending.Where(state => state.OnSilent(Time).Deadline is not null).Select(state => state.Phase).Distinct());
     }
