@@ -19,7 +19,7 @@ internal static class HomeDirectory
         {
             Environment.SetEnvironmentVariable("HOME", "/");
         }
-        catch (CryptographicException)
+        catch (Exception failure) when (failure is CryptographicException or UnauthorizedAccessException or IOException)
         {
             // There is a home directory. A use of TLS reports what is wrong with the store in it.
         }

@@ -16,15 +16,15 @@ internal static class NodeFolderAccess
             Check(path, () => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete).Dispose());
     }
 
-    /// <summary>Checks a directory and the files in it that match a pattern. Returns its subdirectories.</summary>
+    /// <summary>Checks a directory and the files in it whose names <paramref name="isUsed"/> accepts. Returns its subdirectories.</summary>
     /// <inheritdoc cref="CheckFile"/>
-    public static string[] CheckDirectory(string path, params string[] patterns)
+    public static string[] CheckDirectory(string path, Func<string, bool>? isUsed = null)
     {
         string[] directories = [];
         Check(path, () =>
         {
             directories = Directory.GetDirectories(path);
-            foreach (var file in patterns.SelectMany(pattern => Directory.GetFiles(path, pattern)))
+            foreach (var file in Directory.GetFiles(path).Where(file => isUsed?.Invoke(Path.GetFileName(file)) is true))
                 CheckFile(file);
         });
         return directories;

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Core.Hosting;
@@ -11,7 +12,7 @@ namespace ClusterActors.Replication.Disk;
 /// <summary>
 /// A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, and so were partitions in 0.7.
 /// </summary>
-internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long MemoryBytes) : StorePlace(Directory, SegmentBytes, MemoryBytes)
+internal sealed partial record DirectoryPlace(string Directory, long SegmentBytes, long MemoryBytes) : StorePlace(Directory, SegmentBytes, MemoryBytes)
 {
     private sealed class Incoming(DirectoryPlace place, string unfinished) : IncomingStore(EntryStore.Create(EntriesIn(unfinished), place.Entries))
     {
@@ -57,9 +58,12 @@ internal sealed record DirectoryPlace(string Directory, long SegmentBytes, long 
     public static void CheckAccess(string directory)
     {
         NodeFolderAccess.CheckFile(StoreFile.In(directory).FilePath);
-        NodeFolderAccess.CheckDirectory(LogIn(directory), "*.log");
-        NodeFolderAccess.CheckDirectory(EntriesIn(directory), "CURRENT", "MANIFEST-*", "*.sst");
+        NodeFolderAccess.CheckDirectory(LogIn(directory), name => name.EndsWith(".log", StringComparison.Ordinal));
+        NodeFolderAccess.CheckDirectory(EntriesIn(directory), EntryFiles().IsMatch);
     }
+
+    [GeneratedRegex(@"^(CURRENT|MANIFEST-[0-9]+|[0-9]+\.sst)$")]
+    private static partial Regex EntryFiles();
 
     public override StoreDisk? Open(ILoggingAdapter log)
     {

@@ -19,7 +19,7 @@ public sealed class ServiceUserSpecs : IDisposable
         string[] used =
         [
             "", "ballot.json", "fence.json", "registers.json", "origin/origin.json", "origin/entries/CURRENT", "copies/other/origin.json", "adopted/",
-            "fleet/placement.json", "fleet/engine/log/",
+            "fleet/placement.json", "fleet/engine/log/", "origin/entries/MANIFEST-000005", "origin/entries/000007.sst", "origin/log/00000000000000000001.log",
         ];
         foreach (var name in used)
         {
@@ -43,7 +43,7 @@ public sealed class ServiceUserSpecs : IDisposable
         string[] leftovers =
         [
             "../lost+found/", "lost+found/", "ballot.json.damaged-1", "origin.bak/", "origin~damaged-1/", "copies/lost+found/", "copies/other~damaged-1/",
-            "fleet~damaged-1/",
+            "fleet~damaged-1/", "fleet/engine/entries/MANIFEST-000005.bak",
         ];
         foreach (var name in leftovers)
             await DenyAsync(folder, name);
@@ -69,6 +69,22 @@ public sealed class ServiceUserSpecs : IDisposable
         await using var command = NodeProcess.StartWithin(AsService, "status", "--manager", node.Manager.ToString(), "--secret-file", secret);
 
         Assert.True(await command.EndAsync() == 0, command.Output);
+    }
+
+    [SkippableFact]
+    public async Task A_command_without_TLS_runs_although_the_user_may_not_read_the_certificates_in_its_home_directory()
+    {
+        await RequireNamespacesAsync();
+        using var folder = new ScratchFolder();
+        var store = await DenyAsync(folder, ".dotnet/corefx/cryptography/x509stores/disallowed/");
+        var users = _files.Write("passwd", $"service:x:54321:54321::{folder.Path}/node:/bin/false\n");
+        string[] withUsers = ["unshare", "--map-root-user", "--mount", "sh", "-c", "mount --bind \"$0\" /etc/passwd && exec \"$@\"", users];
+
+        await using var command = NodeProcess.StartWithin([.. withUsers, .. AsService], "--version");
+        var code = await command.EndAsync();
+        await Tools.RunAsync("chmod", folder.Path, "u+rwX", store);
+
+        Assert.True(code == 0, command.Output);
     }
 
     [SkippableTheory]
