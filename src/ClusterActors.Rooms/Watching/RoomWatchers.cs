@@ -58,7 +58,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         /// <summary>The <see cref="_clock"/> when <see cref="Sent"/> began to travel. It was the newest value then.</summary>
         public long BegunAt { get; private set; }
 
-        /// <summary>The same for the oldest value that the feed can still show; <see langword="null"/> if it has been sent none.</summary>
+        /// <summary>When the oldest value that the feed can still show was last the newest; <see langword="null"/> if it has been sent none.</summary>
         public long? OldestAt { get; private set; }
 
         /// <summary>The <see cref="_clock"/> when a right first had to be sent.</summary>
@@ -84,6 +84,9 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
                 OldestAt = BegunAt;
             (Sent, Received, SentIn) = (Next, received, reply);
         }
+
+        /// <summary>Notes that the feed's value, if it has one, is still the newest.</summary>
+        public void NoteUnchanged(long clock) => OldestAt = Sent is null ? null : clock;
     }
 
     private sealed class Feed
@@ -321,6 +324,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         {
             if (watch.IsDue)
                 _due.Add(watch);
+            else
+                watch.NoteUnchanged(_clock);
         }
 
         if (_due.Count == 0)
@@ -344,7 +349,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             EndPoll(feed, reply);
     }
 
-    /// <summary>Keeps a new right back while the feed can show a shared view from before it. A busy view delays it by at most two values.</summary>
+    /// <summary>Keeps a new right back while the feed can show a shared view from before it.</summary>
+    /// <remarks>Only the views that were due with the right delay it, each by at most two values.</remarks>
     /// <returns>Whether it has removed one from the due watches.</returns>
     private bool WithholdNewRights()
     {

@@ -22,6 +22,21 @@ public class NewRightSpecs
         protected override Post Initial() => new('-', 0, 0);
     }
 
+    public sealed record Advance : IRoomCall;
+
+    /// <summary>Each call changes the view of one more section.</summary>
+    [Room("sections")]
+    public sealed class SectionRoom : Room<int>, IRoomAccess, IRoomView<string>
+    {
+        public bool Allows(string? user, RoomAccess access) => true;
+
+        public string View(string? viewer) => viewer!.Length <= State ? "new" : "old";
+
+        public void Handle(Advance call) => Save(State + 1);
+
+        protected override int Initial() => 0;
+    }
+
     private const long Shared = 1;
     private const long Right = 1000;
 
@@ -62,12 +77,29 @@ public class NewRightSpecs
         Assert.InRange(_sharedLetter, 'c', 'z');
     }
 
+    [Fact]
+    public async Task A_new_right_does_not_wait_for_shared_views_that_change_after_the_admission()
+    {
+        await using var host = new RoomHarness(services: services => services.AddRoom<SectionRoom>());
+        var room = host.Runtime.Get<SectionRoom>("a").AsServer();
+        await PollAsync(host, Enumerable.Range(1, 50).ToDictionary(number => (long)number, number => Topics.OfViewer(new string('s', number))), "sections");
+
+        var polls = 0;
+        for (; polls < 50 && !_received.ContainsKey(Right); polls++)
+        {
+            await room.CallAsync(new Advance());
+            await PollAsync(host, polls == 0 ? new() { [Right] = Topics.OfRight("ann") } : [], "sections");
+        }
+
+        Assert.InRange(polls, 1, 4);
+    }
+
     /// <summary>Sends a poll without credit, which its first reply ends.</summary>
-    private async Task PollAsync(RoomHarness host, Dictionary<long, string> added)
+    private async Task PollAsync(RoomHarness host, Dictionary<long, string> added, string type = "notices")
     {
         var replied = new TaskCompletionSource<RoomReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         var body = new WatchRequest(new WatchPoll(1, ++_sequence, added, []) { TakesParts = true }).In(Envelope.ForRules(Caller.Server));
-        host.Router.Send(new RoomRequest(new RoomKey("notices", "a"), body, new RoomCallId(1, 0, _sequence), 0, long.MaxValue / 2)
+        host.Router.Send(new RoomRequest(new RoomKey(type, "a"), body, new RoomCallId(1, 0, _sequence), 0, long.MaxValue / 2)
         {
             ReplyTo = new Relay(reply: replied.SetResult),
         });
