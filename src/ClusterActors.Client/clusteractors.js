@@ -24,10 +24,6 @@ class FleetClient {
   // It counts checks instead of time, because timers stop while a laptop sleeps and slow down in a background tab.
   static #checkInterval = 5000; static #silentChecks = 5; static #probeTimeout = 10000;
 
-  // After #lostChecks checks without a heartbeat, the connection is lost even if a second one opens. A script cannot see a large
-  // message that is still arriving, so this exceeds the heartbeat interval plus the worker's default idle timeout of 120 s.
-  static #lostChecks = 30;
-
   // For #avoidTime ms, managers are asked to avoid a worker that was unreachable. At most #maxAvoided workers are named.
   static #avoidTime = 300000; static #maxAvoided = 16;
 
@@ -169,7 +165,7 @@ class FleetClient {
   // Resolves with { why, code } when the connection has ended or the worker has stopped responding.
   #serve(link, target) {
     return new Promise(done => {
-      let silent = 0, suspicion = 0, missed = 0, hasHeartbeats = false;
+      let silent = 0, suspicion = 0;
       const end = (why, code) => {
         clearInterval(checks);
         this.#pending.delete(leave);
@@ -178,8 +174,6 @@ class FleetClient {
       };
       const leave = () => end("left");
       const checks = setInterval(async () => {
-        if (hasHeartbeats && ++missed >= FleetClient.#lostChecks)
-          return end(`${target.address} has sent no heartbeat for ${missed * FleetClient.#checkInterval / 1000} s, so the connection is lost`);
         if (++silent !== FleetClient.#silentChecks) return;
         const result = await this.#probe(target.address);
         if (silent < FleetClient.#silentChecks) return;  // a message has arrived meanwhile
@@ -193,9 +187,8 @@ class FleetClient {
       this.#emit(this.onstate, { name: "connected", node: target.node, address: target.address, why: target.why });
       link.listen(event => {
         if (event.isClose) return end(`${target.address} ${event.reason ? `closed: ${event.reason}` : "disconnected"}`, event.code);
-        silent = suspicion = missed = 0;
+        silent = suspicion = 0;
         const beat = FleetClient.#heartbeatOf(event.data);
-        if (beat) hasHeartbeats = true;
         if (beat) this.#spread = Math.min(FleetClient.#maxSpread, Number(beat[1]));
         else this.#emit(this.onmessage, event.data);
       });

@@ -115,21 +115,17 @@ const specs = {
     assert.equal(world.sockets.length, 1 + 24);
   },
 
-  async "A large message may take as long as the worker allows, and a connection that stays silent for longer is left"() {
+  async "A large message may take minutes on a connection with heartbeats"() {
     const world = new World();
     await world.connected();
     world.onsocket = socket => setImmediate(() => socket.open());
     world.sockets[0].say("clusteractors:heartbeat=0");
 
-    // The message begins just before the next heartbeat, and takes the worker's whole idle timeout.
-    await world.pass(15 + 120);
+    await world.pass(600);
     world.sockets[0].say("large");
-    assert.deepEqual(world.messages, ["large"]);
 
-    await world.pass(150);
-    const waiting = world.states.find(state => state.name === "waiting");
-    assert.equal(waiting?.why, "w:1 has sent no heartbeat for 150 s, so the connection is lost");
-    assert.equal(waiting.at, (135 + 150) * 1000);
+    assert.deepEqual(world.messages, ["large"]);
+    assert.equal(world.states.find(state => state.name === "waiting"), undefined);
   },
 
   async "One that can be reached in no way is left within a minute, and not at the first failure"() {
