@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 
 // Up to version 0.7 these types were in this assembly. Programs that were compiled against it still look for them here.
-#pragma warning disable RS0016, RS0041 // The project of each type lists its members.
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Backup.OriginStatusTable))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Configuration.AllocationReply))]
 [assembly: TypeForwardedTo(typeof(ClusterActors.Actors.Configuration.AllocationSettings))]
