@@ -30,6 +30,9 @@ public sealed record SecuritySettings
     /// <summary>Whether other machines can use the cluster port without authentication. Key <c>insecure</c>, on or off.</summary>
     public required bool Insecure { get; init; }
 
+    /// <summary>Whether a built-in handler may serve a store to a network without authentication. Key <c>openData</c>, on or off.</summary>
+    internal bool OpenData { get; init; }
+
     /// <summary>
     /// The web origins that client ports accept, even on loopback: <c>null</c> for local files, <c>*</c> for all. Key
     /// <c>allowedOrigins</c>.
@@ -118,6 +121,7 @@ public sealed record SecuritySettings
             PushSecret = Read(reader, "pushSecretFile"),
             AnonymousView = reader.OnOff("anonymousView"),
             Insecure = reader.OnOff("insecure"),
+            OpenData = reader.OnOff("openData"),
             AllowedOrigins = reader.List<string>(
                 "allowedOrigins", "a list of origins such as https://chat.example.com, null for local files, or * for all", SettingParsers.Origin),
         };

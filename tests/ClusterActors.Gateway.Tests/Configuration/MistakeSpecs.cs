@@ -151,7 +151,7 @@ public class MistakeSpecs
                 StringComparison.Ordinal);
 
         [Theory]
-        [InlineData("security.quota=x", "clusterActors.security", "secretFile, operatorSecretFile, viewerSecretFile, pushSecretFile, anonymousView, insecure, allowedOrigins, secondSecretFile, secondOperatorSecretFile, secondViewerSecretFile, secondPushSecretFile, trustedProxies")]
+        [InlineData("security.quota=x", "clusterActors.security", "secretFile, operatorSecretFile, viewerSecretFile, pushSecretFile, anonymousView, insecure, openData, allowedOrigins, secondSecretFile, secondOperatorSecretFile, secondViewerSecretFile, secondPushSecretFile, trustedProxies")]
         [InlineData("report.zzzz=1", "clusterActors.report", "interval")]
         public void An_unknown_key_without_a_close_match_is_refused_with_the_keys_of_its_section(string set, string section, string known) =>
             Assert.EndsWith(
