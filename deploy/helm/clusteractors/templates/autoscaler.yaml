@@ -1,5 +1,8 @@
-{{- if .Values.autoscaling.enabled }}
-{{- if gt (int .Values.autoscaling.minReplicas) (int .Values.autoscaling.maxReplicas) }}
+{{- if or .Values.autoscaling.enabled (not (include "clusteractors.replicas" .)) }}
+{{- /* After autoscaling has been turned off, the autoscaler holds workers.replicas. _replicas.tpl says why. */}}
+{{- $min := ternary .Values.autoscaling.minReplicas .Values.workers.replicas .Values.autoscaling.enabled | int }}
+{{- $max := ternary .Values.autoscaling.maxReplicas .Values.workers.replicas .Values.autoscaling.enabled | int }}
+{{- if gt $min $max }}
 {{- fail "autoscaling.minReplicas must not exceed autoscaling.maxReplicas." }}
 {{- end }}
 {{- $isOnPostgreSql := include "clusteractors.postgreSql" . | empty | not }}
@@ -12,8 +15,8 @@ metadata:
     {{- include "clusteractors.labels" . | nindent 4 }}
 spec:
   scaleTargetRef: { apiVersion: apps/v1, kind: {{ ternary "Deployment" "StatefulSet" $isOnPostgreSql }}, name: {{ $target }} }
-  minReplicas: {{ int .Values.autoscaling.minReplicas }}
-  maxReplicas: {{ int .Values.autoscaling.maxReplicas }}
+  minReplicas: {{ $min }}
+  maxReplicas: {{ $max }}
   metrics:
     - type: Pods
       pods:

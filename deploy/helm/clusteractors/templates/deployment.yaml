@@ -9,7 +9,6 @@
 {{- if $values.publicAddress }}
 {{- fail "workers.publicAddress needs pods with stable names. On PostgreSQL, clients connect to one Service or to ingress.host." }}
 {{- end }}
-{{- $current := lookup "apps/v1" "Deployment" .Release.Namespace (printf "%s-instance" $name) }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -17,13 +16,7 @@ metadata:
   labels:
     {{- include "clusteractors.labels" . | nindent 4 }}
     app.kubernetes.io/component: instance
-spec:
-  {{- if not .Values.autoscaling.enabled }}
-  replicas: {{ int $values.replicas }}
-  {{- else if $current }}
-  # Without this field, an upgrade that enables autoscaling would scale in to one instance.
-  replicas: {{ int $current.spec.replicas }}
-  {{- end }}
+{{- include "clusteractors.scale" . }}
   minReadySeconds: 10
   strategy:
     rollingUpdate: { maxSurge: 1, maxUnavailable: 0 }

@@ -34,16 +34,12 @@ metadata:
   labels:
     {{- include "clusteractors.labels" $ | nindent 4 }}
     app.kubernetes.io/component: {{ $role }}
+{{- if $isWorker }}
+{{- include "clusteractors.scale" $ }}
+{{- else }}
 spec:
-  {{- if not (and $isWorker $.Values.autoscaling.enabled) }}
   replicas: {{ int $values.replicas }}
-  {{- else if $current }}
-  # Without this field, an upgrade that enables autoscaling would scale in to one worker.
-  replicas: {{ int $current.spec.replicas }}
-  {{- else if include "clusteractors.runningWorkers" $ | int }}
-  # The StatefulSet was deleted without its pods.
-  replicas: {{ include "clusteractors.runningWorkers" $ }}
-  {{- end }}
+{{- end }}
   serviceName: {{ $name }}-nodes
   # Voters must meet before their first election, and a worker may need its replicas to start. Updates still go pod by pod.
   podManagementPolicy: Parallel
