@@ -125,10 +125,8 @@
           href: operate/recover.md
         - name: Upgrade
           href: operate/upgrade.md
-        - name: Older upgrades
-          href: ../UPGRADING.md
-        - name: Upgrade from 0.11 or older
-          href: operate/upgrade-older.md
+        - name: Changelog
+          href: ../CHANGELOG.md
     - name: Reference
       items:
         - name: Errors and troubleshooting

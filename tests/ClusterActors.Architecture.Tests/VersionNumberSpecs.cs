@@ -11,6 +11,7 @@ public class VersionNumberSpecs
     [Theory]
     [InlineData("README.md", @"\(docs/news.md\) \|.*?VERSION")]
     [InlineData("README.zh.md", @"\(docs/news.md\) \|.*?VERSION")]
+    [InlineData("CHANGELOG.md", @"\A\D*VERSION")]
     [InlineData("docs/news.md", @"\A\D*VERSION")]
     [InlineData("docs/start/overview.md", @"is at version\sVERSION")]
     [InlineData("docs/reference/compatibility.md", @"supported beside\sVERSION")]
@@ -24,7 +25,7 @@ public class VersionNumberSpecs
     }
 
     [Theory]
-    [InlineData("docs/operate/upgrade.md", @"\n## From VERSION")]
+    [InlineData("docs/operate/upgrade.md", @"A fleet of\sVERSION")]
     [InlineData("docs/reference/compatibility.md", @"supported beside\s\S+ is\sVERSION")]
     public void A_file_names_the_previous_version_first(string file, string pattern)
     {
