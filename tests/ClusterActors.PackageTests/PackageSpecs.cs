@@ -153,17 +153,18 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
     }
 
     [Theory]
-    [InlineData("Web", true)]
-    [InlineData("Testing", true)]
-    [InlineData("PostgreSql", true)]
-    [InlineData("SignalR", false)]
-    public void A_package_that_uses_changing_internals_depends_on_exactly_its_own_version(string name, bool isExact)
+    [InlineData("Web")]
+    [InlineData("Testing")]
+    [InlineData("PostgreSql")]
+    [InlineData("Rooms.PostgreSql")]
+    [InlineData("SignalR")]
+    public void A_package_that_uses_internals_depends_on_exactly_its_own_version(string name)
     {
         var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
 
         var manifest = Read(_packages.Within($"packages/ClusterActors.{name}.{version}.nupkg"), ".nuspec");
 
-        Assert.Contains($"id=\"ClusterActors.Actors\" version=\"{(isExact ? $"[{version}]" : version)}\"", manifest, StringComparison.Ordinal);
+        Assert.Contains($"id=\"ClusterActors.Actors\" version=\"[{version}]\"", manifest, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using System.Buffers;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
-using ClusterActors.SignalR.Tests.Released;
+using ClusterActors.SignalR.Tests.Recorded;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;

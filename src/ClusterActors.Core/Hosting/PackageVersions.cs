@@ -7,14 +7,14 @@ namespace ClusterActors.Core.Hosting;
 /// <summary>Refuses a program that mixes versions of the packages that use each other's internals.</summary>
 /// <remarks>
 /// The build checks the same list in ClusterActors.Protocol.targets, but cannot see files that are copied or referenced by path.
-/// ClusterActors.SignalR may be older, because the internals that it uses are kept. So may whatever a handler brings in its own load context.
+/// A handler that is loaded by path gets the node's assemblies, whatever version it was built with.
 /// </remarks>
 internal static class PackageVersions
 {
     private static readonly string[] Coupled =
     [
-        "ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.PostgreSql", "ClusterActors.Protocol", "ClusterActors.Store",
-        "ClusterActors.Testing", "ClusterActors.Transport", "ClusterActors.Web",
+        "ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.PostgreSql", "ClusterActors.Protocol", "ClusterActors.Rooms.PostgreSql",
+        "ClusterActors.SignalR", "ClusterActors.Store", "ClusterActors.Testing", "ClusterActors.Transport", "ClusterActors.Web",
     ];
 
     /// <summary>Checks the assemblies that are loaded so far.</summary>

@@ -106,7 +106,8 @@ internal sealed class HubGate(IServiceProvider services, IReadOnlyDictionary<str
 
     private static string WhyUnauthenticated(ClientRequest request, AuthenticateResult? authentication) => request switch
     {
-        _ when authentication?.Failure is SecurityTokenExpiredException => "The token has expired.",
+        // A handler that is loaded by path has its own copy of this type.
+        _ when authentication?.Failure?.GetType().Name == nameof(SecurityTokenExpiredException) => "The token has expired.",
         { Token.Length: > 0 } => "The token was not accepted. The worker's log has the reason.",
         { Http.IsFromUnlistedPage: true, Cookies.Count: > 0 } =>
             "This hub requires authentication. Cookies count only for pages of this host and for those in security.allowedOrigins.",

@@ -34,7 +34,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.SignalR.Client"] = [],
         ["ClusterActors.Testing"] = Names("Actors"),
         ["ClusterActors.Web"] = Names("Actors Client"),
-        ["ClusterActors.Node"] = Names("Actors Client PostgreSql Web"),
+        ["ClusterActors.Node"] = Names("Actors Client PostgreSql SignalR Web"),
     };
 
     public static IReadOnlyList<string> Violations(IEnumerable<Project> projects) => [.. projects.SelectMany(Violations)];

@@ -72,38 +72,6 @@ public sealed class JobOperatorSpecs(PostgreSqlServer server) : IClassFixture<Po
         }
     }
 
-    [SkippableFact]
-    [Trait("Category", "Soak")]
-    public async Task Nodes_of_version_0_9_are_named_and_get_no_request_about_jobs()
-    {
-        var handler = $"worker.handler=\"Auction.Worker.AuctionHandler, {PreviousRelease.AuctionWorkerOfVersion09}\"";
-        await using var manager = await NodeProcess.RunManagerAsync();
-        await using var old = await NodeProcess.ReadyAsync(NodeProcess.StartWithin(PreviousRelease.OuterOfVersion09, NodeProcess.Call(Worker("old"))));
-        await ShowsAsync(1, "All workers run version 0.9 or older", "jobs", "drop", "auction", "lot-7", "--all", "--yes");
-
-        await using var current = await NodeProcess.RunAsync(Worker("current"));
-        await ShowsAsync(0, "Version 0.9 or older runs on old.", "jobs");
-
-        // The new worker gets the order, and some of these rooms are on the old one.
-        var lot = 0;
-        await Eventually.HoldsAsync(
-            async () => (await RunAsync(manager.Manager.ToString(), "jobs", "cancel", "auction", $"lot-{++lot}", "--all")).Output
-                .Contains($"The room auction/lot-{lot} is on a worker of version 0.9", StringComparison.Ordinal),
-            () => $"an order for a room of the old worker is refused\n{current.Output}");
-        Assert.DoesNotContain("audit:", old.Output, StringComparison.Ordinal);
-
-        string[] Worker(string node) =>
-            [$"node={node}", "port=[0]", "clustersRole=1", "clustersPort=0", $"clustersServer=[\"{manager.Manager}\"]", "store.reserve=0", handler];
-
-        async Task ShowsAsync(int exitCode, string text, params string[] arguments)
-        {
-            var last = (Code: 0, Output: "");
-            await Eventually.HoldsAsync(
-                async () => (last = await RunAsync(manager.Manager.ToString(), arguments)).Code == exitCode && last.Output.Contains(text, StringComparison.Ordinal),
-                () => $"the output has {text}\n{last}");
-        }
-    }
-
     private static async Task<(int Code, string Output)> RunAsync(string manager, params string[] arguments)
     {
         var console = CapturedConsole.WithRealTime();

@@ -71,11 +71,11 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
         await UpgradeAndRollBackAsync(await server.CreateSchemaAsync(), sharedBoards: BoardCount);
 
     /// <summary>Compiles the handler against the previous release, beside the package of hubs that it brings. Returns its setting.</summary>
-    private static string Deploy(string folder, string hubs)
+    private static string Deploy(string folder)
     {
         string[] libraries = [PreviousRelease.SignalR, .. Directory.GetFiles(Path.GetDirectoryName(PreviousRelease.Node)!, "ClusterActors.*.dll")];
         var handler = UserCode.Compile(Path.Combine(folder, "Boards.dll"), Source, libraries);
-        File.Copy(hubs, Path.Combine(folder, Path.GetFileName(hubs)));
+        File.Copy(PreviousRelease.SignalR, Path.Combine(folder, Path.GetFileName(PreviousRelease.SignalR)));
         return $"worker.handler=\"BoardHandler, {handler}\"";
     }
 
@@ -118,8 +118,7 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
     private async Task UpgradeAndRollBackAsync(string? database, int sharedBoards)
     {
         using var folder = new ScratchFolder();
-        var previous = Deploy(Path.Combine(folder.Path, "previous"), PreviousRelease.SignalR);
-        var current = Deploy(Path.Combine(folder.Path, "current"), typeof(HubHandler).Assembly.Location);
+        var handler = Deploy(folder.Path);
         await using var fleet = new RoomFleet(["b1", "b2", "b3"], database: database);
         var ports = fleet.Members.ToDictionary(member => member, _ => FreePort.Next());
         await Task.WhenAll(fleet.Members.Select(member => StartAsync(member, isUpgraded: false)));
@@ -167,7 +166,7 @@ public sealed class LiveUpgradeSpecs(PostgreSqlServer server, ITestOutputHelper 
             member.Outer = isUpgraded ? [] : PreviousRelease.Outer;
             member.Settings.Clear();
             member.Settings.Add($"port=[{ports[member]}]");
-            member.Settings.Add(isUpgraded ? current : previous);
+            member.Settings.Add(handler);
             return member.StartAsync();
         }
     }

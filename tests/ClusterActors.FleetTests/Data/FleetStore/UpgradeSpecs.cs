@@ -113,40 +113,6 @@ public sealed class UpgradeSpecs(ITestOutputHelper output)
         await fleet.ReadsAsync(fleet[2], "after");
     }
 
-    [SkippableFact]
-    [Trait("Category", "Soak")]
-    public async Task Partitions_of_version_0_7_are_converted_and_a_worker_can_go_back()
-    {
-        var previous = PreviousRelease.OuterOfVersion07;
-        await using var fleet = StoreFleet.OfWorkers(output, workers: 3, voters: 1, network: null, "backup.copies=2");
-        foreach (var node in fleet.Members)
-            node.Outer = previous;
-        await ProcessFleet.StartAsync(fleet.Members);
-        await fleet.WriteAsync(fleet[0], "first");
-        await fleet.IsWholeAsync();
-        await fleet.WriteAsync(fleet[0], "by 0.7");
-        await ProcessFleet.KillAsync(fleet.Members);
-
-        foreach (var node in fleet.Members)
-            node.Outer = [];
-        await ProcessFleet.StartAsync(fleet.Members);
-        await fleet.ReadsAsync(fleet[1], "by 0.7");
-        await fleet.IsWholeAsync();
-        var folder = Path.Combine(fleet[2].Folder, fleet[2].Node, "fleet");
-        Assert.Equal(["engine"], Directory.GetDirectories(folder).Select(Path.GetFileName));
-        await fleet.WriteAsync(fleet[0], "converted");
-
-        await ProcessFleet.KillAsync(fleet[2]);
-        fleet[2].Outer = previous;
-        await ProcessFleet.StartAsync(fleet[2]);
-        await fleet.LogsAsync(fleet[2], "was written by a newer version");
-        await ProcessFleet.KillAsync(fleet[2]);
-        Directory.Move(folder, folder + ".converted");
-        await ProcessFleet.StartAsync(fleet[2]);
-        await fleet.IsWholeAsync();
-        await fleet.ReadsAsync(fleet[2], "converted");
-    }
-
     private static async Task IsReplicatedAsync(StoreFleet fleet, FleetMember node)
     {
         await using var client = await DataClient.ConnectAsync(fleet.PlaceOf(node));

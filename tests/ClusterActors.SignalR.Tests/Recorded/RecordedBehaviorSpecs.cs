@@ -6,13 +6,13 @@ using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 
-namespace ClusterActors.SignalR.Tests.Released;
+namespace ClusterActors.SignalR.Tests.Recorded;
 
-/// <summary>Compares what the users of unchanged programs see with the <see cref="Recordings"/> of released versions.</summary>
-/// <remarks>The script <c>record</c> compiles this folder against the oldest of them, so it must use no newer API.</remarks>
+/// <summary>Compares what the users of a few whole programs see with a <see cref="Recording"/> of each.</summary>
 [Trait("Category", "Gate")]
-public sealed class ReleasedBehaviorSpecs
+public sealed class RecordedBehaviorSpecs
 {
+    private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Recorded");
     private static readonly string[] Filters = ["no", "early", "quoting", "late", "per-hub"];
     private static readonly string[] Payments = ["a refusal", "an outage"];
     private static readonly string[] Connects = ["outage", "ban"];
@@ -20,7 +20,7 @@ public sealed class ReleasedBehaviorSpecs
     [Theory]
     [InlineData(Hosting.Kestrel, "site-with-hubs")]
     [InlineData(Hosting.WithoutHubs, "site-without-hubs")]
-    public async Task HTTP_clients_get_the_released_responses(Hosting hosting, string program)
+    public async Task HTTP_clients_get_the_recorded_responses(Hosting hosting, string program)
     {
         await using var app = await WalletSite.StartAsync(hosting);
         var transcript = new Transcript(app.Journal);
@@ -34,7 +34,7 @@ public sealed class ReleasedBehaviorSpecs
             await GetAsync("later-bug", errors);
         }
 
-        Recordings.Check(program, transcript);
+        Compare(program, transcript);
 
         Task GetAsync(string path, string errors) =>
             transcript.RecordAsync($"{path} behind {errors}", async () => await WalletSite.GetAsync($"{app.Url}/{path}?errors={errors}"));
@@ -44,12 +44,12 @@ public sealed class ReleasedBehaviorSpecs
     [Trait("Category", "Slow")]
     [InlineData(Hosting.Kestrel, "hub-on-kestrel")]
     [InlineData(Hosting.OwnTransport, "hub-on-own-transport")]
-    public async Task The_hub_of_the_contract_behaves_as_released(Hosting hosting, string program) =>
-        Recordings.Check(program, await HubContractSpecs.RunAsync(hosting, "filters and JSON options", areBeforeOurs: false, instances: 1, withOutage: true));
+    public async Task The_hub_of_the_contract_behaves_as_recorded(Hosting hosting, string program) =>
+        Compare(program, await HubContractSpecs.RunAsync(hosting, "filters and JSON options", areBeforeOurs: false, instances: 1, withOutage: true));
 
     [Fact]
     [Trait("Category", "Slow")]
-    public async Task The_NET_client_gets_the_released_events()
+    public async Task The_NET_client_gets_the_recorded_events()
     {
         await using var app = await WalletHub.StartAsync();
         var transcript = new Transcript(app.Journal);
@@ -70,12 +70,12 @@ public sealed class ReleasedBehaviorSpecs
             return (await reader.Connection.WatchAsync<JsonElement>("Watch", ["watched"]).FirstAsync()).GetRawText();
         });
 
-        Recordings.Check("dotnet-client", transcript);
+        Compare("dotnet-client", transcript);
     }
 
     [SkippableFact]
     [Trait("Category", "Slow")]
-    public async Task A_page_gets_the_released_events()
+    public async Task A_page_gets_the_recorded_events()
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         await using var app = await WalletHub.StartAsync();
@@ -87,14 +87,14 @@ public sealed class ReleasedBehaviorSpecs
         foreach (var how in Connects)
             await OpenAsync($"connect with {how}", $"connect={how}", "connect");
 
-        Recordings.Check("page", transcript);
+        Compare("page", transcript);
 
         Task OpenAsync(string scenario, params string[] arguments) => transcript.RecordAsync(
-            scenario, async () => (await Tools.RunNodeAsync(Recordings.Folder, ["wallet.page.js", app.Url, .. arguments])).Output.Trim());
+            scenario, async () => (await Tools.RunNodeAsync(Folder, ["wallet.page.js", app.Url, .. arguments])).Output.Trim());
     }
 
     [Fact]
-    public async Task The_client_of_a_handler_gets_the_released_messages()
+    public async Task The_client_of_a_handler_gets_the_recorded_messages()
     {
         await using var worker = await TestWorker.StartAsync<WalletHandler>(services => services.AddRoom<WalletRoom>());
         await using var client = await worker.ConnectAsync();
@@ -107,7 +107,7 @@ public sealed class ReleasedBehaviorSpecs
         await transcript.RecordAsync(
             "bug", async () => (await Assert.ThrowsAnyAsync<Exception>(() => client.AskAsync("{", Eventually.Limit))).Message.Split(':')[0]);
 
-        Recordings.Check("handler", transcript);
+        Compare("handler", transcript);
 
         Task BookAsync(string scenario, Book call, int messages) => transcript.RecordAsync(scenario, async () =>
         {
@@ -117,6 +117,12 @@ public sealed class ReleasedBehaviorSpecs
             return string.Join(", ", received);
         });
     }
+
+    private static void Compare(string program, Transcript transcript) => Recording.Compare(
+        $"tests/ClusterActors.SignalR.Tests/Recorded/Recordings/{program}.txt",
+        string.Join('\n', from each in transcript.Observations
+                          where each.Value != ""
+                          select $"{each.Key} => {each.Value.ReplaceLineEndings(@"\n").Trim()}"));
 
     private static async Task<object?> CommandAsync(HubClient client, string how)
     {

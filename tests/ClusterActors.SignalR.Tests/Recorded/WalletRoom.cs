@@ -2,7 +2,7 @@ using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
 
-namespace ClusterActors.SignalR.Tests.Released;
+namespace ClusterActors.SignalR.Tests.Recorded;
 
 public sealed record Book(int Amount, string Note) : IRoomCall<JsonElement>;
 

@@ -3,7 +3,7 @@ using ClusterActors.SignalR.Tests.Harness;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.SignalR.Tests.Released;
+namespace ClusterActors.SignalR.Tests.Recorded;
 
 /// <summary>Stands for the exception of a driver that the product does not know.</summary>
 public sealed class CacheDownException() : Exception("The cache does not reply.");

@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace ClusterActors.SignalR.Tests.Released;
+namespace ClusterActors.SignalR.Tests.Recorded;
 
 public sealed class WalletsController(IRooms rooms) : ControllerBase
 {

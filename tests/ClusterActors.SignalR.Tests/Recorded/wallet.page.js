@@ -1,4 +1,4 @@
-// A page with the scripts that an application serves. It prints what it sees in one scenario of ReleasedBehaviorSpecs.
+// A page with the scripts that an application serves. It prints what it sees in one scenario of RecordedBehaviorSpecs.
 // usage: node wallet.page.js APPLICATION_URL QUERY SCENARIO [ARGUMENT]
 const seen = [];
 let status;
