@@ -37,6 +37,7 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <exception cref="InvalidOperationException">An option is invalid, or a room's constructor or types cannot be used.</exception>
     public RoomRuntime(IServiceProvider services, IEnumerable<RoomClass> classes, IOptions<RoomOptions> options)
     {
+        RoomConstructors.Check(classes, services);
         Context = new RoomContext(services, classes, options.Value);
         Features = new RoomFeatures(Context);
         Operations = new RoomOperations(Features);

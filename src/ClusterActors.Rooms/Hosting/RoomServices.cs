@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms;
 public static class RoomServices
 {
     /// <summary>Registers a room type, and <see cref="IRooms"/>. Its rooms run only on the workers that have registered it.</summary>
-    /// <typeparam name="TRoom">The room's class. Each object gets a scope of its own for its constructor's services.</typeparam>
+    /// <typeparam name="TRoom">The room's class. If its constructor takes a scoped service, the application fails to start.</typeparam>
     /// <param name="services">The services of the host, or those passed to the <c>ConfigureServices</c> of a loaded assembly.</param>
     /// <exception cref="ArgumentException">The class is not a valid room, or another class has the same name.</exception>
     public static IServiceCollection AddRoom<TRoom>(this IServiceCollection services)
@@ -32,6 +32,7 @@ public static class RoomServices
         }
 
         services.AddOptions();
+        services.TryAddSingleton(new ServiceCatalog(services));
         services.TryAddSingleton<RoomRuntime>();
         services.TryAddSingleton<IRooms>(provider => provider.GetRequiredService<RoomRuntime>());
 

@@ -1,6 +1,7 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

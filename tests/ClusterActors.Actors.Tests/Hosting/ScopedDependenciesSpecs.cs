@@ -3,6 +3,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;

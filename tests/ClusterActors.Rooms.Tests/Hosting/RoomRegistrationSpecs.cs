@@ -108,7 +108,7 @@ public class RoomRegistrationSpecs
     public async Task Each_room_instance_has_a_service_scope_that_is_disposed_with_it()
     {
         var seen = new List<Unit>();
-        await using var room = TestRoom.Start<ScopedRoom>(services: services => services.AddScoped<Unit>().AddSingleton(seen));
+        await using var room = TestRoom.Start<ScopedRoom>(services: services => services.AddTransient<Unit>().AddSingleton(seen));
 
         await room.CallAsync(new Renamed());
         await room.RestartAsync();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ClusterActors.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -30,6 +31,35 @@ public class CallServicesSpecs
         }
 
         protected override int Initial() => 0;
+    }
+
+    private sealed record Repository(UnitOfWork Work);
+
+    [Room("keeping")]
+    private sealed class KeepingRoom<TService>(TService service) : Room<int>
+    {
+        public string Handle(Order order) => $"{service is not null}";
+
+        protected override int Initial() => 0;
+    }
+
+    [Fact]
+    public void A_scoped_service_in_the_constructor_fails_the_start_also_behind_another_service()
+    {
+        Assert.Contains("-> UnitOfWork)", FailureOf<UnitOfWork>(), StringComparison.Ordinal);
+        Assert.Contains("-> Repository -> UnitOfWork)", FailureOf<Repository>(), StringComparison.Ordinal);
+        Assert.Contains("CallServices.GetRequiredService<Repository>()", FailureOf<Repository>(), StringComparison.Ordinal);
+
+        static string FailureOf<TService>() => Assert.Throws<InvalidOperationException>(
+            () => TestRoom.Start<KeepingRoom<TService>>(services: services => services.AddScoped<UnitOfWork>().AddTransient<Repository>())).Message;
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_options_holds_no_changes_and_is_allowed()
+    {
+        await using var room = TestRoom.Start<KeepingRoom<IOptionsSnapshot<RoomOptions>>>();
+
+        Assert.Equal("True", await room.CallAsync(new Order("tea")));
     }
 
     [Fact]

@@ -2,14 +2,14 @@ using System.Collections.Immutable;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>The registrations of a container, which the container itself does not reveal.</summary>
 /// <param name="Services">The collection that the container is built from.</param>
 internal sealed record ServiceCatalog(IServiceCollection Services);
 
 /// <summary>
-/// Finds the scoped services that a handler would keep for its whole life, directly or through other services. It follows
+/// Finds the scoped services that a handler or a room would keep for its whole life, directly or through other services. It follows
 /// constructors; it cannot see what a factory delegate resolves.
 /// </summary>
 internal sealed class ScopedDependencies
@@ -25,9 +25,9 @@ internal sealed class ScopedDependencies
 
     private ScopedDependencies(IServiceProvider services) => (_services, _catalog) = (services, services.GetService<ServiceCatalog>());
 
-    /// <summary>Returns one path for each scoped service: the handler, the services in between, and the scoped service.</summary>
-    public static IReadOnlyList<ImmutableList<Type>> Find(Type handler, IServiceProvider services) =>
-        [.. new ScopedDependencies(services).Follow(handler, [handler])];
+    /// <summary>Returns one path for each scoped service: the class itself, the services in between, and the scoped service.</summary>
+    public static IReadOnlyList<ImmutableList<Type>> Find(Type owner, IServiceProvider services) =>
+        [.. new ScopedDependencies(services).Follow(owner, [owner])];
 
     private static object? KeyOf(ParameterInfo parameter) => parameter.GetCustomAttribute<FromKeyedServicesAttribute>()?.Key;
 
