@@ -11,7 +11,6 @@ using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Hosting;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -27,8 +26,7 @@ namespace ClusterActors.Testing;
 
 /// <summary>
 /// Runs one room with the real runtime, a fake clock and a store in memory. It opens no port and writes no file. Calls,
-/// replies and state pass through JSON as they do in a fleet. If a room changes its state without saving it, the method that has
-/// caused that throws <see cref="InvalidOperationException"/>.
+/// replies and state pass through JSON as they do in a fleet.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -50,7 +48,6 @@ public sealed class TestRoom : IAsyncDisposable
     private readonly IActorRef _parent;
     private readonly MemoryRoomStore _store = new();
     private readonly ConcurrentQueue<Exception> _failures = new();
-    private readonly ConcurrentQueue<string> _unsaved = new();
     private readonly StrongBox<int> _subscribers = new();
     private RoomRef _room;
 
@@ -59,7 +56,6 @@ public sealed class TestRoom : IAsyncDisposable
         _services = services;
         _clock = clock;
         _runtime = services.GetRequiredService<RoomRuntime>();
-        _runtime.Context.ReportsUnsavedChanges = true;
         _room = new RoomRef(_runtime.Features, _runtime.Types.Of(room), id);
         _key = new RoomKey(_runtime.Types.Of(room).Name, id);
         _recorder = new RecordingAudience(_key);
@@ -97,6 +93,7 @@ public sealed class TestRoom : IAsyncDisposable
     /// <see cref="IRooms"/> and the fake <see cref="TimeProvider"/>.
     /// </param>
     /// <exception cref="ArgumentException">The class is not a valid room, or the id is invalid.</exception>
+    /// <exception cref="InvalidOperationException">The constructor of a room takes a scoped service.</exception>
     public static TestRoom Start<TRoom>(string id = "test", Action<IServiceCollection>? services = null)
         where TRoom : Room
     {
@@ -183,12 +180,10 @@ public sealed class TestRoom : IAsyncDisposable
     {
         _room.CheckView(viewer, typeof(TView));
         var caller = _room.Caller.Kind == CallerKind.None ? Caller.Of(viewer) : _room.Caller;
-        var view = await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
-        ThrowIfUnsaved();
-        return view;
+        return await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased.</summary>
+    /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased or of another class.</summary>
     /// <remarks>Access rules apply only after <see cref="As"/>.</remarks>
     /// <exception cref="RoomException">An entry cannot be read as <typeparamref name="T"/>.</exception>
     public async Task<IReadOnlyList<T>> GetHistoryAsync<T>()
@@ -336,16 +331,6 @@ public sealed class TestRoom : IAsyncDisposable
                     "The rooms were still sending one-way calls after RoomOptions.CallTimeout. Check that they do not send in an endless circle.");
             await Task.Delay(1).ConfigureAwait(false);
         }
-
-        ThrowIfUnsaved();
-    }
-
-    private void ThrowIfUnsaved()
-    {
-        if (!_unsaved.TryDequeue(out var problem))
-            return;
-        _unsaved.Clear();
-        throw new InvalidOperationException(problem);
     }
 
     /// <summary>Waits for the turns and writes that the live rooms have begun, and returns when anything is due next, in ticks.</summary>
@@ -360,8 +345,6 @@ public sealed class TestRoom : IAsyncDisposable
 
     private void NoteFailure(RoomKey room, string operation, object problem)
     {
-        if (operation == StateSnapshot.Operation)
-            _unsaved.Enqueue($"Room {room}: {problem}");
         if (operation is "alarm" or "timer" or "send" or "deliver" && _failures.IsEmpty)
             _failures.Enqueue(
                 new InvalidOperationException($"The {operation} of {room} has failed: {(problem as Exception)?.Message ?? problem}", problem as Exception));

@@ -7,7 +7,6 @@ using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Rooms.Context;
 
@@ -24,7 +23,6 @@ internal sealed class RoomContext
         Clock = services.GetService<RoomClock>() ?? RoomClock.System;
         Timeouts = new SharedTimeouts(Clock);
         _startNode = services.GetService<StartNode>();
-        ReportsUnsavedChanges = services.GetService<IHostEnvironment>()?.IsDevelopment() ?? false;
         Options = options;
         if (string.Join(' ', options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
@@ -39,9 +37,6 @@ internal sealed class RoomContext
     public SharedTimeouts Timeouts { get; }
 
     public IServiceProvider Services { get; }
-
-    /// <summary>Whether a turn that changes its state without a save is reported. That serializes the state twice for each turn.</summary>
-    public bool ReportsUnsavedChanges { get; set; }
 
     public RoomOptions Options { get; }
 

@@ -406,9 +406,10 @@ internal sealed class RoomDispatcher : IDisposable
         _turns.End(turn, isAbandoned);
         if (!_turns.IsDiscarded)
             _guard?.EndTurn();
+        var mayShow = turn.MayChangeViews || !ReferenceEquals(turn.Record, Loaded.Record);
         if (turn.Kind == TurnKind.View && _mailbox.IsOpen)
             _watchers!.Hold(isAbandoned ? TurnViews.Abandoned(turn) : turn.Views!, turn.Record.History, Outbox.Durable);
-        else if (turn.Kind != TurnKind.View && turn.Access is not { HasOnlyAsked: true })
+        else if (turn.Kind != TurnKind.View && turn.Access is not { HasOnlyAsked: true } && mayShow)
             MarkViewsStale();
         WatchNextDue(force: turn.Kind is TurnKind.Alarm or TurnKind.Timer);
     }

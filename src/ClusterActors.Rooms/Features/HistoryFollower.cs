@@ -169,7 +169,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         _passed = _given;
         if (after > Log.Last)
             throw Deleted();
-        if (after < 0 && await ReadPageAsync(long.MaxValue, (int)-after, cancellation).ConfigureAwait(false) is [.., var oldest])
+        if (after < 0 && await ReadPageAsync<T>(long.MaxValue, (int)-after, cancellation).ConfigureAwait(false) is [.., var oldest])
             _passed = oldest.Number - 1;
         _revision = isReturning ? Log.Edits?.RevisionKnownWith(after) ?? 0 : Log.Revision;
         _id = Log.Id;
@@ -242,7 +242,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private bool TryRead(long number, HistoryItem item, out T? value)
     {
         value = default;
-        if (item.IsErased)
+        if (!IsFor<T>(item))
             return false;
         try
         {

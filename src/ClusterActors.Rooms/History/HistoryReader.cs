@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
@@ -37,7 +38,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         if (reader is not null)
             Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
-        var page = await ReadPageAsync(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
+        var page = await ReadPageAsync<T>(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
 
         // A serializer may not know the hidden class of a collection expression.
         return before > 1 && before <= Log.First
@@ -49,8 +50,8 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
 
     protected RoomException Trimmed() => Refusal($"The history of {room} begins at entry {Log.First}. The earlier entries were trimmed.");
 
-    /// <summary>Reads the newest entries before a number that are not erased, newest first.</summary>
-    protected async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync(long before, int limit, CancellationToken cancellation)
+    /// <summary>Reads the newest entries before a number that are neither erased nor of another class, newest first.</summary>
+    protected async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync<T>(long before, int limit, CancellationToken cancellation)
     {
         var id = Log.Id;
         List<(long Number, HistoryItem Item)> page = [];
@@ -62,12 +63,12 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
             while (first + run.Count <= last && await ReadFromAsync(first + run.Count, cancellation).ConfigureAwait(false) is [_, ..] items)
                 run.AddRange(items);
             if (Log.Id != id)
-                return await ReadPageAsync(before, limit, cancellation).ConfigureAwait(false);
+                return await ReadPageAsync<T>(before, limit, cancellation).ConfigureAwait(false);
             if (first + run.Count <= last)
                 continue;
             for (; last >= first && page.Count < limit; last--)
             {
-                if (run[(int)(last - first)] is { IsErased: false } item)
+                if (run[(int)(last - first)] is var item && IsFor<T>(item))
                     page.Add((last, item));
             }
         }
@@ -100,12 +101,19 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
             : HistoryLog.Empty,
         cancellation);
 
+    /// <summary>Whether an entry is neither erased nor of another class.</summary>
+    protected bool IsFor<T>(HistoryItem item) => item.Value is { } value && !context.Types.Json.EntryClasses.IsOther(typeof(T), item.Class, value);
+
     /// <exception cref="RoomException">The entry does not fit the type.</exception>
     protected T ValueOf<T>(long number, HistoryItem item)
     {
         try
         {
-            return (T)context.Types.Json.Dialects.Read(item.Value!, typeof(T)).Value!;
+            // An entry without a name may be of any class, so its members say nothing about a rename.
+            var read = context.Types.Json.ForStored(typeof(T)).Dialects.Read(item.Value!, typeof(T));
+            if (item.Class is not null)
+                RenamedMembers.Check(item.Value!, typeof(T), read);
+            return (T)read.Value!;
         }
         catch (Exception failure) when (OutOfMemory.HasCaused(failure))
         {

@@ -241,7 +241,7 @@ internal sealed class JobRunner
         {
             var scope = _context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
-                await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.Read(job.Input, out _), context, execution.Token).ConfigureAwait(false);
+                await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.ReadStored(job.Input), context, execution.Token).ConfigureAwait(false);
             if (execution.Reason == CancelReason.TimedOut)
                 activity?.Fail(JobFailures.TimedOut(known.Policy.Timeout, cause: null));
             return null;

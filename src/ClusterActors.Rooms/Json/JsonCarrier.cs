@@ -98,6 +98,15 @@ internal sealed class JsonCarrier
         return value;
     }
 
+    /// <summary>Reads a value that an earlier release may have stored.</summary>
+    /// <exception cref="JsonException">It does not fit the type, or seems to have a renamed member.</exception>
+    public object? ReadStored(byte[] bytes)
+    {
+        var read = _application.Dialects.Read(bytes, Contract.Type);
+        RenamedMembers.Check(bytes, Contract.Type, read);
+        return read.Value;
+    }
+
     // Up to version 0.12, the application's options read the product's values too. If a converter accepts only its own spelling, as one
     // that encrypts does, a mixed fleet and a rollback need that spelling.
     private byte[] ForOlderVersions(object? value, byte[] standard)

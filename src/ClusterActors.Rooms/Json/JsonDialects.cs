@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
@@ -113,7 +112,7 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
     {
         var options = new JsonSerializerOptions(own.Configured) { PropertyNamingPolicy = dialect.Policy };
         if (dialect.NamesEnums)
-            options.Converters.Add(new JsonStringEnumConverter());
+            options.Converters.Add(new EnumNames(overridesAttributes: true));
         options.MakeReadOnly();
         return create(options);
     });

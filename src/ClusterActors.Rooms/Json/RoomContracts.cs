@@ -36,6 +36,20 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
     public static PropertyInfo? ComparerOf(Type collection) =>
         typeof(IEnumerable).IsAssignableFrom(collection) ? collection.GetProperty("Comparer") ?? collection.GetProperty("KeyComparer") : null;
 
+    /// <summary>Lists the types of an assembly that can be loaded.</summary>
+    public static IEnumerable<Type> TypesOf(Assembly assembly)
+    {
+        try
+        {
+            return assembly.GetTypes();
+        }
+        catch (ReflectionTypeLoadException partly)
+        {
+            // A type that cannot be loaded has no objects either.
+            return partly.Types.OfType<Type>();
+        }
+    }
+
     /// <summary>Restores the order of a stack, which the serializer writes from the top and reads from the bottom.</summary>
     public static void Reverse<T>(object read)
     {
@@ -105,19 +119,6 @@ internal sealed class RoomContracts(IReadOnlyCollection<Assembly> assemblies)
             type.IsInstanceOfType(value) && get(owner) is { } initial && comparer.GetValue(initial) is var wanted && wanted != comparer.GetValue(value)
                 ? copy.Invoke([value, wanted])
                 : value);
-    }
-
-    private static IEnumerable<Type> TypesOf(Assembly assembly)
-    {
-        try
-        {
-            return assembly.GetTypes();
-        }
-        catch (ReflectionTypeLoadException partly)
-        {
-            // A type that cannot be loaded has no objects either.
-            return partly.Types.OfType<Type>();
-        }
     }
 
     /// <summary>Closes a generic type such as <c>Ok&lt;T&gt;</c> with the arguments of its base, <c>Result&lt;int&gt;</c>.</summary>

@@ -13,25 +13,27 @@ internal sealed class RoomJson
 {
     private readonly ConcurrentDictionary<Type, JsonCarrier> _entries = new();
     private readonly ConcurrentDictionary<Type, JsonCarrier> _inputs = new();
+    private readonly ConcurrentDictionary<Type, RoomJson> _stored = new();
+    private readonly Assembly[] _assemblies = [];
 
     /// <param name="configured">The user's options, which must be read-only.</param>
     /// <param name="rooms">The room classes.</param>
     public RoomJson(JsonSerializerOptions configured, IEnumerable<RoomClass> rooms)
-        : this(configured, ContractsOf(rooms))
-    {
-    }
+        : this(configured, ContractsOf(rooms), storesNames: false) => _assemblies = AssembliesOf(rooms);
 
-    private RoomJson(JsonSerializerOptions configured, RoomContracts contracts)
+    private RoomJson(JsonSerializerOptions configured, RoomContracts contracts, bool storesNames)
     {
         Configured = configured;
         Contracts = contracts;
         Options = contracts.Extend(configured);
+        if (storesNames)
+            Options.Converters.Add(new EnumNames(overridesAttributes: false));
         Options.MakeReadOnly();
         Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
         Strict.MakeReadOnly();
         Comparer = new ValueComparer(Options);
         Immutable = new ImmutableTypes(configured, Options);
-        Dialects = new JsonDialects(this, other => new RoomJson(other, contracts));
+        Dialects = new JsonDialects(this, other => new RoomJson(other, contracts, storesNames));
     }
 
     /// <summary>The user's options, with which version 0.7 stored its states.</summary>
@@ -51,7 +53,11 @@ internal sealed class RoomJson
 
     public JsonDialects Dialects { get; }
 
-    private RoomJson WithDefaults => field ??= PublishedJson.IsDefault(Configured) ? this : new(JsonSerializerOptions.Web, Contracts);
+    public EntryClasses EntryClasses => field ??= new(this, _assemblies);
+
+    private RoomJson WithDefaults => field ??= PublishedJson.IsDefault(Configured) ? this : new(JsonSerializerOptions.Web, Contracts, storesNames: false);
+
+    private RoomJson WithEnumNames => field ??= new(Configured, Contracts, storesNames: true);
 
     /// <summary>Returns the contracts that find derived types in the assemblies of rooms, and in those of their states and calls.</summary>
     public static RoomContracts ContractsOf(IEnumerable<RoomClass> rooms) => new(AssembliesOf(rooms));
@@ -59,21 +65,30 @@ internal sealed class RoomJson
     public static JsonNode? Parse(byte[] json) => JsonNode.Parse(json, documentOptions: RawJson.Deep);
 
     /// <summary>Returns the serializer for a type. The product's own calls and states, such as those of schedules, have the default options.</summary>
-    public RoomJson For(Type type) => type.Assembly == typeof(RoomJson).Assembly && !type.IsGenericType && !type.IsVisible ? WithDefaults : this;
+    public RoomJson For(Type type) => IsOfProduct(type) ? WithDefaults : this;
+
+    /// <summary>Returns the serializer for a state, an entry or an input. It writes enums as names, so that their numbers can change.</summary>
+    /// <remarks>Calls and replies keep the numbers, because the keys of calls are derived from their JSON.</remarks>
+    public RoomJson ForStored(Type type) => _stored.GetOrAdd(
+        type, static (type, json) => !IsOfProduct(type) && EnumNames.Suit(json.Options.GetTypeInfo(type)) ? json.WithEnumNames : json, this);
 
     /// <summary>Returns stored or received JSON with the escapes that the application expects, as in the raw text of a <see cref="JsonElement"/>.</summary>
     public byte[] Escaped(byte[] json) => JsonText.ForApplication(json, Configured.Encoder);
 
     /// <summary>Returns the carrier of history entries. It writes a derived class with its name, so that it can be read as any of its bases.</summary>
-    public JsonCarrier EntryCarrierOf(Type entry) => _entries.GetOrAdd(entry, static (type, json) => new(json, json.RootOf(type), "history entry"), this);
+    public JsonCarrier EntryCarrierOf(Type entry) =>
+        _entries.GetOrAdd(entry, static (type, json) => new(json.ForStored(json.RootOf(type)), json.RootOf(type), "history entry"), this);
 
     /// <summary>Returns the carrier of a job's input.</summary>
-    public JsonCarrier InputCarrierOf(Type input) => _inputs.GetOrAdd(input, static (type, json) => new(json, type, "input"), this);
+    public JsonCarrier InputCarrierOf(Type input) => _inputs.GetOrAdd(input, static (type, json) => new(json.ForStored(type), type, "input"), this);
 
-    private Type RootOf(Type type) =>
+    /// <summary>Returns the topmost base class that names a class among its derived types, or else the class itself.</summary>
+    public Type RootOf(Type type) =>
         type.BaseType is { } parent && !RoomContracts.IsFramework(parent) && Options.GetTypeInfo(parent).PolymorphismOptions is not null
             ? RootOf(parent)
             : type;
+
+    private static bool IsOfProduct(Type type) => type.Assembly == typeof(RoomJson).Assembly && !type.IsGenericType && !type.IsVisible;
 
     private static Assembly[] AssembliesOf(IEnumerable<RoomClass> rooms) =>
     [

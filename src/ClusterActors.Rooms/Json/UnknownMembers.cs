@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Rooms.Primitives;
@@ -12,126 +11,121 @@ namespace ClusterActors.Rooms.Json;
 /// </remarks>
 internal static class UnknownMembers
 {
-    /// <summary>A member, an entry or an item.</summary>
-    /// <param name="Name">The name under which the running code writes it.</param>
-    /// <param name="Value">Its value.</param>
-    /// <param name="Contract">Its contract; <see langword="null"/> if it is unknown.</param>
-    private readonly record struct Child(string Name, JsonNode? Value, JsonTypeInfo? Contract);
-
-    private const string Id = "id";
-
-    private static readonly string[] Keys = [Id, "key", "name"];
-
     /// <summary>Lists the unknown members at any depth.</summary>
     public static IEnumerable<(string Path, JsonNode? Value)> Find(JsonNode? json, JsonTypeInfo contract) =>
-        ChildrenOf(json, contract)
-            .SelectMany(child => child.Contract is null ? [(child.Value?.GetPath() ?? child.Name, child.Value)] : Find(child.Value, child.Contract));
+        JsonParts.Of(json, contract)
+            .SelectMany(part => part.Contract is null ? [(part.Value?.GetPath() ?? part.Name, part.Value)] : Find(part.Value, part.Contract));
 
     /// <summary>Adds the unknown members of a stored value to the value that replaces it.</summary>
-    /// <exception cref="RefusedException">It is unclear to which item of a list some of them belong.</exception>
+    /// <exception cref="RefusedException">It is unclear to which item of a list some of them belong, or their object has moved.</exception>
     public static void CarryOver(JsonNode? stored, JsonNode? next, JsonTypeInfo contract)
+    {
+        HashSet<JsonNode> kept = [];
+        CarryOver(stored, next, contract, kept);
+        CheckNoneHasMoved(stored, next, contract, kept);
+    }
+
+    private static void CarryOver(JsonNode? stored, JsonNode? next, JsonTypeInfo contract, HashSet<JsonNode> kept)
     {
         if (stored is JsonArray storedItems && next is JsonArray nextItems && contract.Kind == JsonTypeInfoKind.Enumerable)
         {
+            kept.Add(stored);
             if (Find(stored, contract).Any())
-                CarryOverItems(storedItems, nextItems, ContractOf(contract.ElementType!, contract));
+                CarryOverItems(storedItems, nextItems, JsonParts.ContractOf(contract.ElementType!, contract), kept);
         }
         else if (stored is JsonObject before && next is JsonObject after && IsSameEntity(before, after, contract))
         {
-            foreach (var child in ChildrenOf(before, contract))
+            kept.Add(stored);
+            foreach (var part in JsonParts.Of(before, contract))
             {
-                if (child.Contract is null)
-                    after.TryAdd(child.Name, child.Value?.DeepClone());
+                if (part.Contract is null)
+                    after.TryAdd(part.Name, part.Value?.DeepClone());
                 else
-                    CarryOver(child.Value, after[child.Name], child.Contract);
+                    CarryOver(part.Value, after[part.Name], part.Contract, kept);
             }
         }
     }
 
     private static bool IsSameEntity(JsonObject before, JsonObject after, JsonTypeInfo contract) =>
-        DerivedContract(before, contract) == DerivedContract(after, contract)
-        && (before.Parent is null || contract.Kind != JsonTypeInfoKind.Object || KeyOf(before) is not (Id, _) || KeyOf(before) == KeyOf(after));
+        JsonParts.DerivedContract(before, contract) == JsonParts.DerivedContract(after, contract)
+        && (before.Parent is null || contract.Kind != JsonTypeInfoKind.Object
+            || JsonParts.KeyOf(before, contract) is not (JsonParts.Id, _) || JsonParts.KeyOf(before, contract) == JsonParts.KeyOf(after, contract));
 
     /// <summary>Pairs the items by their content, then by their key, and a single changed item without a key by its position.</summary>
-    private static void CarryOverItems(JsonArray stored, JsonArray next, JsonTypeInfo contract)
+    private static void CarryOverItems(JsonArray stored, JsonArray next, JsonTypeInfo contract, HashSet<JsonNode> kept)
     {
         var byContent = next.OfType<JsonNode>().GroupBy(item => item.ToJsonString()).ToDictionary(same => same.Key, same => new Queue<JsonNode>(same));
         var changed = new List<JsonNode>();
         foreach (var item in stored.OfType<JsonNode>())
         {
-            var known = JsonSerializer.SerializeToNode(item.Deserialize(contract), contract)!.ToJsonString();
-            if (byContent.TryGetValue(known, out var same) && same.TryDequeue(out var unchanged))
-                CarryOver(item, unchanged, contract);
+            if (byContent.TryGetValue(JsonParts.KnownJsonOf(item, contract), out var same) && same.TryDequeue(out var unchanged))
+                CarryOver(item, unchanged, contract, kept);
             else
                 changed.Add(item);
         }
 
         var added = byContent.Values.SelectMany(items => items).ToHashSet();
-        var addedByKey = added.ToLookup(KeyOf);
+        var addedByKey = added.ToLookup(item => JsonParts.KeyOf(item, contract));
         var unpaired = new List<JsonNode>();
-        foreach (var namesakes in changed.GroupBy(KeyOf))
+        foreach (var namesakes in changed.GroupBy(item => JsonParts.KeyOf(item, contract)))
         {
             if (namesakes.ToList() is [var item] && addedByKey[namesakes.Key].ToList() is [var successor]
                 && (namesakes.Key is not null || item.GetElementIndex() == successor.GetElementIndex()))
             {
                 added.Remove(successor);
-                CarryOver(item, successor, contract);
+                CarryOver(item, successor, contract, kept);
             }
-            else if (namesakes.Key is not (Id, _) || addedByKey.Contains(namesakes.Key))
+            else if (namesakes.Key is not (JsonParts.Id, _) || addedByKey.Contains(namesakes.Key))
             {
                 unpaired.AddRange(namesakes);
             }
         }
 
-        // If nothing was added, the remaining items were removed.
+        // If nothing was added, the remaining items were removed, or have left the list.
         if (added.Count > 0 && unpaired.SelectMany(item => Find(item, contract)).FirstOrDefault() is { Path: { } path })
-        {
-            throw new RefusedException(
-                RoomStatus.Failed,
-                $"The stored state has the member {path}, which this release does not know, and it is unclear to which item of the changed list it belongs. "
-                + $"Give {contract.Type.Name} an Id, or declare the member. To drop it, declare it with [JsonIgnore].");
-        }
+            throw WouldLose(path, $"it is unclear to which item of the changed list it belongs. Give {contract.Type.Name} an Id, or declare the member.");
     }
 
-    private static (string Name, string Value)? KeyOf(JsonNode item) => Keys
-        .SelectMany(key => (item as JsonObject ?? [])
-            .Where(member => member.Value is JsonValue && member.Key.Equals(key, StringComparison.OrdinalIgnoreCase))
-            .Select(member => ((string, string)?)(key, member.Value!.ToJsonString())))
-        .FirstOrDefault();
-
-    private static IEnumerable<Child> ChildrenOf(JsonNode? json, JsonTypeInfo contract) => (json, contract.Kind) switch
+    /// <summary>Throws if an object has left its place with unknown members, and one like it has appeared elsewhere.</summary>
+    private static void CheckNoneHasMoved(JsonNode? stored, JsonNode? next, JsonTypeInfo contract, HashSet<JsonNode> kept)
     {
-        (JsonArray items, JsonTypeInfoKind.Enumerable) => items.Select(item => new Child("", item, ContractOf(contract.ElementType!, contract))),
-        (JsonObject entries, JsonTypeInfoKind.Dictionary) =>
-            entries.Select(entry => new Child(entry.Key, entry.Value, ContractOf(contract.ElementType!, contract))),
-        (JsonObject members, JsonTypeInfoKind.Object) => MembersOf(members, contract),
-        _ => [],
-    };
-
-    private static IEnumerable<Child> MembersOf(JsonObject members, JsonTypeInfo contract)
-    {
-        var properties = DerivedContract(members, contract).Properties;
-        var comparison = contract.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
-        foreach (var (name, value) in members)
+        var gone = JsonParts.ObjectsIn(stored, contract).Where(each => !kept.Contains(each.Json) && FirstValueIn(each) is not null).ToList();
+        if (gone.Count == 0)
+            return;
+        var types = gone.Select(TypeOf).ToHashSet();
+        var goneObjects = gone.Select(each => each.Json).ToHashSet();
+        var stayed = CountLikenesses(JsonParts.ObjectsIn(stored, contract).Where(each => !goneObjects.Contains(each.Json)));
+        var present = CountLikenesses(JsonParts.ObjectsIn(next, contract));
+        foreach (var each in gone)
         {
-            var property = properties.FirstOrDefault(property => !property.IsExtensionData && property.Name.Equals(name, comparison));
-            var isMetadata = name is "$id" or "$ref" || name == contract.PolymorphismOptions?.TypeDiscriminatorPropertyName;
-            if (property is { CustomConverter: null } and ({ Set: not null } or { AssociatedParameter: not null }))
-                yield return new Child(property.Name, value, ContractOf(property.PropertyType, contract));
-            else if (property is null && !isMetadata && !properties.Any(other => other.IsExtensionData))
-                yield return new Child(name, value, null);
+            // An item without a key may have changed on its way. A member without one is only a part of the object that has gone with it.
+            var hasKey = JsonParts.KeyOf(each.Json, each.Contract) is not null;
+            var hasLeftItself = each.Json.Parent is { } parent && kept.Contains(parent);
+            var isItem = each.Json.Parent is JsonArray;
+            var mayHaveMoved = (hasKey || hasLeftItself || isItem) && HasAppeared((TypeOf(each), IdentityOf(each)));
+            if (mayHaveMoved || (!hasKey && hasLeftItself && isItem && HasAppeared((TypeOf(each), null))))
+                throw WouldLose(FirstValueIn(each)!, $"its {TypeOf(each).Name} seems to move to another place, where it would lack it. Declare the member.");
         }
+
+        bool HasAppeared((Type, string?) likeness) => present.GetValueOrDefault(likeness) > stayed.GetValueOrDefault(likeness);
+
+        // Each object counts for its identity and for its type.
+        Dictionary<(Type, string?), int> CountLikenesses(IEnumerable<(JsonObject Json, JsonTypeInfo Contract)> objects) => objects
+            .Where(each => types.Contains(TypeOf(each)))
+            .SelectMany(each => new (Type, string?)[] { (TypeOf(each), IdentityOf(each)), (TypeOf(each), null) })
+            .CountBy(likeness => likeness)
+            .ToDictionary();
     }
 
-    private static JsonTypeInfo DerivedContract(JsonObject json, JsonTypeInfo contract) =>
-        contract.PolymorphismOptions is { } derived && json[derived.TypeDiscriminatorPropertyName]?.ToString() is { } name
-        && derived.DerivedTypes.FirstOrDefault(type => type.TypeDiscriminator?.ToString() == name).DerivedType is { } type
-            ? ContractOf(type, contract)
-            : contract;
+    private static string? FirstValueIn((JsonObject Json, JsonTypeInfo Contract) each) =>
+        Find(each.Json, each.Contract).FirstOrDefault(member => member.Value is not null).Path;
 
-    // A nullable struct and an option of F# have the JSON of their value.
-    private static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) =>
-        Nullable.GetUnderlyingType(type) is not null || type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" }
-            ? ContractOf(type.GenericTypeArguments[0], sibling)
-            : sibling.Options.GetTypeInfo(type);
+    private static Type TypeOf((JsonObject Json, JsonTypeInfo Contract) each) => JsonParts.DerivedContract(each.Json, each.Contract).Type;
+
+    private static string IdentityOf((JsonObject Json, JsonTypeInfo Contract) each) =>
+        JsonParts.KeyOf(each.Json, each.Contract)?.Value ?? JsonParts.KnownJsonOf(each.Json, JsonParts.DerivedContract(each.Json, each.Contract));
+
+    private static RefusedException WouldLose(string path, string problem) => new(
+        RoomStatus.Failed,
+        $"The stored state has the member {path}, which this release does not know, and {problem} To drop it, declare it with [JsonIgnore].");
 }

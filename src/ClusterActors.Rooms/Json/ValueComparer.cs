@@ -22,7 +22,9 @@ internal sealed record Difference(string Path, string Problem)
 /// Objects are compared by their fields, because <c>Equals</c> may ignore members and computed properties may read a clock.
 /// Collections are compared by their items.
 /// </remarks>
-internal sealed class ValueComparer(JsonSerializerOptions options)
+/// <param name="options">The options that have written the JSON.</param>
+/// <param name="comparesCopies">Whether both values were read from JSON, so that no converter explains a difference.</param>
+internal sealed class ValueComparer(JsonSerializerOptions options, bool comparesCopies = false)
 {
     /// <param name="Kind">How the serializer treats the type.</param>
     /// <param name="Fields">The fields to compare.</param>
@@ -65,14 +67,14 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     /// <summary>Whether the declaration of a type shows that its values need no comparison, unless they are of a derived type.</summary>
     public bool IsPlain(Type type) => options.DefaultIgnoreCondition == JsonIgnoreCondition.Never && IsPlain(type, []);
 
-    private static FieldInfo[] FieldsOf(Type type, bool isCollection)
+    private static FieldInfo[] FieldsOf(Type type, bool isCollection, bool withConverted)
     {
         var fields = new List<FieldInfo>();
         var excluded = new HashSet<FieldInfo?>();
         for (var owner = type; owner is not null && !(isCollection && RoomContracts.IsFramework(owner)); owner = owner.BaseType)
         {
             excluded.UnionWith(owner.GetMembers(RoomContracts.Declared)
-                .Where(member => RoomContracts.IsIgnored(member) || member.IsDefined(typeof(JsonConverterAttribute), inherit: false))
+                .Where(member => RoomContracts.IsIgnored(member) || (!withConverted && member.IsDefined(typeof(JsonConverterAttribute), inherit: false)))
                 .Select(RoomContracts.FieldOf));
             excluded.UnionWith(OrphansOf(owner));
 
@@ -129,12 +131,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         return (isRoot || type.IsSealed) && ShapeOf(type).Fields.All(field => carried.Contains(field) && IsPlain(field.FieldType, seen));
     }
 
-    private Shape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, options) =>
+    private Shape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, owner) =>
     {
         var kind = JsonTypeInfoKind.Object;
         try
         {
-            kind = options.GetTypeInfo(type).Kind;
+            kind = owner.options.GetTypeInfo(type).Kind;
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or ArgumentException)
         {
@@ -144,8 +146,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
         var isCollection = kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
         return kind == JsonTypeInfoKind.None || (isCollection && !typeof(IEnumerable).IsAssignableFrom(type))
             ? new Shape(JsonTypeInfoKind.None, [], null)
-            : new Shape(kind, FieldsOf(type, isCollection), isCollection ? RoomContracts.ComparerOf(type) : null);
-    }, options);
+            : new Shape(kind, FieldsOf(type, isCollection, owner.comparesCopies), isCollection ? RoomContracts.ComparerOf(type) : null);
+    }, (options, comparesCopies));
 
     private Difference? Compare(object? value, object? copy, ref CycleGuard trail)
     {
@@ -177,7 +179,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
 
         // A converter may normalize a value. That is its author's decision.
         if (shape.Kind == JsonTypeInfoKind.None)
-            return IsWrittenAlike(value, copy) ? null : Lost;
+            return (comparesCopies ? IsSameCopy(value, copy) : IsWrittenAlike(value, copy)) ? null : Lost;
         if (trail.Depth > MaxDepth)
         {
             (trail.Postponed ??= []).Enqueue((value, copy));
@@ -256,6 +258,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options)
     // A converter that encrypts writes another text each time, so its JSON proves nothing.
     private bool IsWrittenAlike(object value, object copy) => JsonOf(value) is { } json
         && (json == JsonOf(copy) || json != JsonOf(value) || (ValueHash.Of(value) is { } hash && hash == ValueHash.Of(copy)));
+
+    private bool IsSameCopy(object value, object copy) => ValueHash.Of(value) is { } hash ? hash == ValueHash.Of(copy) : IsWrittenAlike(value, copy);
 
     private string? JsonOf(object? value)
     {

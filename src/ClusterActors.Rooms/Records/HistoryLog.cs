@@ -137,9 +137,9 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     public HistoryLog TrimmedBefore(long first) => first > First ? TrimmedBefore(first, MayHaveSegments) with { PurgeAt = 0 } : this;
 
     /// <summary>Replaces or erases entries. Those that are trimmed stay so.</summary>
-    /// <param name="edits">The numbers, and the new values as JSON; <see langword="null"/> to erase.</param>
+    /// <param name="edits">The numbers, and items with the new values. An item without a value erases.</param>
     /// <param name="now">The current time.</param>
-    public HistoryLog WithEdited(IReadOnlyList<(long Number, byte[]? Value)> edits, long now)
+    public HistoryLog WithEdited(IReadOnlyList<(long Number, HistoryItem Value)> edits, long now)
     {
         if (edits.Count == 0)
             return this;
@@ -204,10 +204,10 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
     }
 
     /// <remarks>An entry whose segment is cut keeps its weight. That segment may be in the store, and must be replaced by one with the same ends.</remarks>
-    private HistoryLog WithEdited(long number, byte[]? value, bool isCut, long now)
+    private HistoryLog WithEdited(long number, HistoryItem value, bool isCut, long now)
     {
         var edits = (Edits ?? HistoryEdits.None).WithMark(number, Last, now);
-        var edit = new HistoryItem(now, value) { Revision = edits.Revision };
+        var edit = value with { Time = now, Revision = edits.Revision };
         if (number <= Archived)
             return this with { Edits = edits.WithPending(number, edit) };
         var index = (int)(number - Archived - 1);

@@ -9,6 +9,10 @@ namespace ClusterActors.Rooms.Records;
 internal sealed record HistoryItem(
     long Time, [property: JsonConverter(typeof(RawJson)), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Value = null)
 {
+    /// <summary>The <see cref="EntryClasses.NameOf"/> its class, if it has one. Version 0.16 drops it, so it must not move the end of a segment.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Class { get; init; }
+
     /// <summary>The <see cref="HistoryEdits.Revision"/> of its last edit; 0 if it has had none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Revision { get; init; }
@@ -20,7 +24,7 @@ internal sealed record HistoryItem(
     [JsonIgnore]
     public bool IsErased => Value is null;
 
-    /// <summary>About how many bytes it takes in a record.</summary>
+    /// <summary>About how many bytes it takes in a record, without its <see cref="Class"/>.</summary>
     [JsonIgnore]
     public int Bytes => (Revision == 0 ? 32 : 72) + (Value?.Length ?? 0);
 
@@ -29,7 +33,8 @@ internal sealed record HistoryItem(
     public int Weight => CutBytes > 0 ? CutBytes : Bytes;
 
     /// <summary>Returns the entry after an edit. An erasure is final, and an edit that is repeated or late has no effect.</summary>
-    public HistoryItem Edited(HistoryItem edit) => IsErased || edit.Revision <= Revision ? this : this with { Value = edit.Value, Revision = edit.Revision };
+    public HistoryItem Edited(HistoryItem edit) =>
+        IsErased || edit.Revision <= Revision ? this : this with { Value = edit.Value, Class = edit.Class, Revision = edit.Revision };
 }
 
 /// <summary>Consecutive entries that are stored in a record of their own.</summary>

@@ -22,13 +22,28 @@ internal sealed record StateLayout(RoomJson Dialect, byte[]? Json)
 internal sealed record LoadedState(object Value, StateLayout? Layout, string? Unknown);
 
 /// <summary>Reads and writes the states of one room type, whichever release has stored them. Thread-safe.</summary>
-internal sealed class StateFormat(RoomClass room, RoomJson json)
+internal sealed class StateFormat
 {
-    private readonly JsonCarrier _carrier = new(json, room.State, "state", checksEveryValue: true);
+    private readonly RoomClass _room;
+    private readonly RoomJson _json;
+    private readonly JsonCarrier _carrier;
     private readonly ConcurrentDictionary<RoomJson, JsonCarrier> _dialects = new(concurrencyLevel: 1, capacity: 1);
-    private readonly string? _naming = JsonDialects.SampleOf(json.Configured.PropertyNamingPolicy);
+    private readonly string? _naming;
 
-    public int Version => room.StateVersion;
+    public StateFormat(RoomClass room, RoomJson json)
+    {
+        _room = room;
+        _json = json.ForStored(room.State);
+        _carrier = new(_json, room.State, "state", checksEveryValue: true);
+        _naming = JsonDialects.SampleOf(json.Configured.PropertyNamingPolicy);
+        if (!DeepImmutable.Is(room.State, _carrier.Contract.Options))
+            Changes = new(_carrier.Contract, mayVary: ValueHash.IsNeededFor(json.Options.GetTypeInfo(room.State)));
+    }
+
+    public int Version => _room.StateVersion;
+
+    /// <summary>Finds changes in place; <see langword="null"/> if the type of the state allows none.</summary>
+    public ChangeCheck? Changes { get; }
 
     /// <summary>Migrates and deserializes the state of a record; <see langword="null"/> if it has none. It can throw anything.</summary>
     public LoadedState? Read(RoomRecord record)
@@ -36,7 +51,8 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
         if (record.State is not { } stored)
             return null;
         var bytes = Migrate(stored, record.StateVersion ?? RoomClass.FirstStateVersion);
-        var (value, dialect, members) = Deserialize(bytes, isOfVersion07: record.StateVersion is null);
+        var read = Deserialize(bytes, isOfVersion07: record.StateVersion is null);
+        var (value, dialect, members) = read;
         var unknown = members.FirstOrDefault().Path;
         if (unknown is not null && record.Naming is { } naming && naming != _naming && record.StateVersion == Version)
         {
@@ -45,7 +61,8 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
                 + "Put that policy back into RoomOptions.Json, or rename the members with IMigrateState.");
         }
 
-        return new LoadedState(NotNull(value), unknown is null && dialect == json ? null : new StateLayout(dialect, unknown is null ? null : bytes), unknown);
+        RenamedMembers.Check(bytes, _room.State, read, "migrate the state with IMigrateState");
+        return new LoadedState(NotNull(value), unknown is null && dialect == _json ? null : new StateLayout(dialect, unknown is null ? null : bytes), unknown);
     }
 
     /// <summary>Returns the <see cref="RoomRecord.Naming"/> of a state that is written with a layout.</summary>
@@ -57,33 +74,30 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
     /// <exception cref="RefusedException">The state would not come back unchanged.</exception>
     public byte[] Write(object state, StateLayout? layout)
     {
-        var carrier = layout is null || layout.Dialect == json ? _carrier : CarrierOf(json.Dialects.Like(layout.Dialect));
+        var carrier = layout is null || layout.Dialect == _json ? _carrier : CarrierOf(_json.Dialects.Like(layout.Dialect));
         var bytes = carrier.Write(state);
         if (layout?.Json is not { } previous)
             return bytes;
         var next = RoomJson.Parse(bytes);
         UnknownMembers.CarryOver(RoomJson.Parse(previous), next, carrier.Contract);
-        return JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(next, json.Options));
+        return JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(next, _json.Options));
     }
-
-    /// <inheritdoc cref="StateSnapshot.Take"/>
-    public StateSnapshot? Snapshot(object state) => StateSnapshot.Take(json.For(room.State), room.State, state);
 
     private static T NotNull<T>(T? state) => state ?? throw new JsonException("The state is null.");
 
     private JsonCarrier CarrierOf(RoomJson dialect) =>
-        _dialects.GetOrAdd(dialect, static (other, type) => new JsonCarrier(other, type, "state", checksEveryValue: true), room.State);
+        _dialects.GetOrAdd(dialect, static (other, type) => new JsonCarrier(other, type, "state", checksEveryValue: true), _room.State);
 
     private ReadValue Deserialize(byte[] bytes, bool isOfVersion07)
     {
         try
         {
-            return json.Dialects.Read(bytes, room.State);
+            return _json.Dialects.Read(bytes, _room.State);
         }
         catch (Exception) when (isOfVersion07)
         {
             // Version 0.7 wrote get-only properties and never read them, so their types need not be readable.
-            return new(JsonSerializer.Deserialize(bytes, room.State, json.Configured), json, UnknownMembers.Find(RoomJson.Parse(bytes), _carrier.Contract));
+            return new(JsonSerializer.Deserialize(bytes, _room.State, _json.Configured), _json, UnknownMembers.Find(RoomJson.Parse(bytes), _carrier.Contract));
         }
     }
 
@@ -91,12 +105,12 @@ internal sealed class StateFormat(RoomClass room, RoomJson json)
     {
         if (version > Version)
             throw new JsonException(
-                $"The state has version {version}, and {room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
+                $"The state has version {version}, and {_room.Type.Name} reads up to version {Version}. Deploy the release that saved it, or a later one.");
         if (version == Version)
             return stored;
-        JsonNode state = NotNull(RoomJson.Parse(json.Escaped(stored)));
+        JsonNode state = NotNull(RoomJson.Parse(_json.Escaped(stored)));
         for (; version < Version; version++)
-            state = NotNull(room.Migrate!(state, version));
-        return JsonSerializer.SerializeToUtf8Bytes(state, json.Options);
+            state = NotNull(_room.Migrate!(state, version));
+        return JsonSerializer.SerializeToUtf8Bytes(state, _json.Options);
     }
 }

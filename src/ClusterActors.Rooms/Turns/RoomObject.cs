@@ -1,4 +1,5 @@
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Types;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,6 +23,9 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
 
     /// <summary>The calls to rooms of its last turn that has made any.</summary>
     public NestedCalls? LastCalls { get; set; }
+
+    /// <summary>Its state after its last turn; <see langword="null"/> if that is not known, or cannot change in place.</summary>
+    public StateSnapshot? Snapshot { get; set; }
 
     public Room Create()
     {

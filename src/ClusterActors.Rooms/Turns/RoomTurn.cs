@@ -9,7 +9,6 @@ using ClusterActors.Rooms.Api;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Jobs;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
@@ -60,7 +59,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     private TurnHistory? _history;
     private NestedCalls? _nested;
     private List<string>? _removed;
-    private StateSnapshot? _snapshot;
+    private TurnState _state;
     private IReadOnlyList<Subscriber>? _subscribers;
     private volatile bool _isOver;
     private volatile bool _isAbandoned;
@@ -162,6 +161,10 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     /// <summary>Whether it runs an <see cref="IRoomQuery{TReply}"/>.</summary>
     public bool IsQuery => type.IsQuery(Request?.Body);
+
+    /// <summary>Whether a view or a right may differ after it although the record is the same.</summary>
+    /// <remarks>An alarm or a timer often runs only because time has passed, and a call because a right has changed outside the room.</remarks>
+    public bool MayChangeViews => kind != TurnKind.Call || type.HasRules || (!IsQuery && (type.Code.HasOwnData || _scope is not null));
 
     public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, context.Services.CreateScope).ServiceProvider;
 
@@ -350,7 +353,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
             try
             {
                 if (kind != TurnKind.Start)
-                    TakeSnapshot();
+                    _state = new(this, type.State!);
                 Access?.CheckCaller();
                 if (Body is { } body)
                     Reply = await RunRequestAsync(body).ConfigureAwait(false);
@@ -363,10 +366,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 else
                     await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
                 Access?.CheckSubscribers();
-                if (Saves && !Deletes)
-                    State = type.State!.Write(Room!.BoxedState, Layout);
+                State = _state.End();
                 CheckSizes();
-                ReportUnsavedChange();
             }
             catch (Exception failure)
             {
@@ -374,6 +375,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 Failure = failure as RoomException ?? OutOfMemory.In(failure) ?? ThrownExceptions.Readable(failure, "The room");
                 if (Refusal is null)
                     span?.Fail(Failure);
+                if (kind == TurnKind.View)
+                    Views = TurnViews.Failed(this, Failure.Message);
                 Restore();
             }
         }
@@ -462,28 +465,14 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         await PreviousEnded.WaitAsync(_cancel).ConfigureAwait(true);
         Room = Object.Create();
         Room.Restore(LoadedState ?? type.State!.Read(Record)?.Value);
-        TakeSnapshot();
+        _state = new(this, type.State!);
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
-    }
-
-    private void TakeSnapshot() => _snapshot = context.ReportsUnsavedChanges && Room is not null ? type.State?.Snapshot(Room.BoxedState) : null;
-
-    private void ReportUnsavedChange()
-    {
-        if (!Saves && !Deletes && _snapshot?.FindChange(Room!.BoxedState) is { } member)
-        {
-            var problem = IsQuery
-                ? $"The query {name} has changed {member} in place, so a later call can save that change. "
-                    + "Work on a copy, or make it an IRoomCall<TReply> that saves."
-                : $"{this} has changed {member} without Save, so the change is lost at the next refusal, exception or move. "
-                    + "Call Save(State), or keep a temporary value in a field of the room.";
-            context.Monitor.Failed(type, key.Id, StateSnapshot.Operation, problem);
-        }
     }
 
     // The turn may have changed a mutable state in place, so the object from before the turn will not do.
     private void Restore()
     {
+        Object.Snapshot = null;
         try
         {
             if (kind != TurnKind.Start)

@@ -1,5 +1,6 @@
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 
@@ -8,10 +9,13 @@ namespace ClusterActors.Rooms.Turns;
 /// <summary>Collects what one turn does to the history. The <see cref="HistoryArchivist"/> can change the log meanwhile.</summary>
 internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHistory
 {
+    // The JSON around the name of an entry's class.
+    private const int ClassBytes = 11;
+
     private static readonly TimeSpan MaxAge = TimeSpan.FromDays(36_500);
 
     private readonly List<HistoryItem> _appended = [];
-    private readonly List<(long Number, byte[]? Value)> _edits = [];
+    private readonly List<(long Number, HistoryItem Value)> _edits = [];
     private (int Count, long Age)? _limits;
 
     public long Last => turn.Record.History.Last + _appended.Count;
@@ -26,7 +30,7 @@ internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHis
         where T : notnull
     {
         turn.CheckMayChange();
-        var item = new HistoryItem(context.Node.Now, JsonOf(value));
+        var item = ItemOf(value);
         Reserve(item);
         _appended.Add(item);
         return Last;
@@ -36,13 +40,13 @@ internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHis
         where T : notnull
     {
         CheckEdit(number);
-        Edit(number, JsonOf(value));
+        Edit(number, ItemOf(value));
     }
 
     public void Erase(long number)
     {
         CheckEdit(number);
-        Edit(number, json: null);
+        Edit(number, new HistoryItem(Time: 0));
     }
 
     public void Keep(int? count = null, TimeSpan? age = null)
@@ -59,11 +63,12 @@ internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHis
     public HistoryLog Change(HistoryLog log) =>
         (_limits is var (count, age) ? log.WithLimits(count, age) : log).WithAppended(_appended).WithEdited(_edits, context.Node.Now);
 
-    private byte[] JsonOf<T>(T value)
+    private HistoryItem ItemOf<T>(T value)
         where T : notnull
     {
         ArgumentNullException.ThrowIfNull(value);
-        return context.Types.Json.EntryCarrierOf(typeof(T)).Write(value, context.Options.MaxCallBytes);
+        var json = context.Types.Json.EntryCarrierOf(typeof(T)).Write(value, context.Options.MaxCallBytes);
+        return new(context.Node.Now, json) { Class = EntryClasses.NameOf(value.GetType()) };
     }
 
     private void CheckEdit(long number)
@@ -73,20 +78,21 @@ internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHis
             throw new ArgumentOutOfRangeException(nameof(number), number, $"The history has no such entry. Numbers begin at 1, and History.Last is {Last}.");
     }
 
-    private void Edit(long number, byte[]? json)
+    private void Edit(long number, HistoryItem item)
     {
-        Reserve(new HistoryItem(Time: 0, json) { Revision = 1 });
-        _edits.Add((number, json));
+        Reserve(item with { Revision = 1 });
+        _edits.Add((number, item));
     }
 
     private void Reserve(HistoryItem item)
     {
-        if (Bytes + item.Bytes > RoomRelations.MaxBytesWithState)
+        var bytes = item.Bytes + (item.Class is null ? 0 : ClassBytes + item.Class.Length);
+        if (Bytes + bytes > RoomRelations.MaxBytesWithState)
         {
             throw new RefusedException(
                 RoomStatus.TooLarge, $"The call writes more than {RoomRelations.MaxBytesWithState} bytes to the history. Use several calls.");
         }
 
-        Bytes += item.Bytes;
+        Bytes += bytes;
     }
 }

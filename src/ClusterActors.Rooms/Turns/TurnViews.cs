@@ -13,10 +13,12 @@ internal sealed class TurnViews(RoomContext context, RoomType roomType, RoomTurn
     private readonly List<TopicValue> _distinct = new(1);
 
     /// <summary>Returns the failures for the topics of a turn that has not ended in time.</summary>
-    public static Dictionary<string, TopicValue> Abandoned(RoomTurn turn) => turn.Topics.ToDictionary(
-        topic => topic,
-        _ => TopicValue.Of(new RoomException(RoomError.Failed, $"The view of {turn.Key} has not returned within RoomOptions.CallTimeout.")),
-        StringComparer.Ordinal);
+    public static Dictionary<string, TopicValue> Abandoned(RoomTurn turn) =>
+        Failed(turn, $"The view of {turn.Key} has not returned within RoomOptions.CallTimeout.");
+
+    /// <summary>Returns the same failure for all topics of a turn.</summary>
+    public static Dictionary<string, TopicValue> Failed(RoomTurn turn, string problem) =>
+        turn.Topics.ToDictionary(topic => topic, _ => TopicValue.Of(new RoomException(RoomError.Failed, problem)), StringComparer.Ordinal);
 
     /// <summary>Returns the value of each topic, or the failure that ends its watches.</summary>
     public Dictionary<string, TopicValue> Compute()

@@ -65,7 +65,8 @@ public class JsonOptionsSpecs
         var player = await room.CallAsync(new Score(1));
 
         Assert.Equal((72, DayOfWeek.Monday, 5), (player.HighScore, player.Day, player.AllLevels![0].BestTime));
-        Assert.Equal(stored.Replace("70", "72", StringComparison.Ordinal), (await room.GetStateAsync<JsonNode>())!.ToJsonString());
+        var expected = stored.Replace("70", "72", StringComparison.Ordinal).Replace("\"day\":1", "\"day\":\"Monday\"", StringComparison.Ordinal);
+        Assert.Equal(expected, (await room.GetStateAsync<JsonNode>())!.ToJsonString());
     }
 
     [Fact]

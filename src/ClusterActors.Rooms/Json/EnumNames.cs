@@ -1,0 +1,86 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms.Primitives;
+
+namespace ClusterActors.Rooms.Json;
+
+/// <summary>Writes enums as their names, and reads names and numbers.</summary>
+/// <param name="overridesAttributes">Whether it also converts the enums that declare a converter of their own.</param>
+internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
+{
+    /// <summary>Explains a name that is gone.</summary>
+    private sealed class Converter<T>(JsonConverter<T> names) : JsonConverter<T>
+        where T : struct, Enum
+    {
+        public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            try
+            {
+                return names.Read(ref reader, typeToConvert, options);
+            }
+            catch (JsonException) when (reader.TokenType == JsonTokenType.String)
+            {
+                throw new JsonException(
+                    $"The enum {typeof(T).Name} has no member {Wording.Quote(reader.GetString()!)}. "
+                    + "Put it back, or keep the name of a renamed member with [JsonStringEnumMemberName].");
+            }
+        }
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => names.Write(writer, value, options);
+
+        public override T ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            names.ReadAsPropertyName(ref reader, typeToConvert, options);
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            names.WriteAsPropertyName(writer, value, options);
+    }
+
+    private static readonly JsonStringEnumConverter Standard = new();
+    private static readonly JsonSerializerOptions StandardOptions = new() { Converters = { Standard } };
+
+    /// <summary>Whether a type has enums that its options write as numbers, and that can be stored as names instead.</summary>
+    /// <remarks>
+    /// At the first name that it does not expect, version 0.16 reads all enums of the value as standard names, also those that declare a converter.
+    /// If one of them has another spelling, the others must therefore remain numbers.
+    /// </remarks>
+    public static bool Suit(JsonTypeInfo contract)
+    {
+        HashSet<Type> parts = [];
+        AddParts(contract, parts);
+        var enums = parts.Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
+        return enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
+    }
+
+    public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum && (overridesAttributes || !DeclaresConverter(typeToConvert));
+
+    public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) =>
+        (JsonConverter)Activator.CreateInstance(typeof(Converter<>).MakeGenericType(typeToConvert), Standard.CreateConverter(typeToConvert, options))!;
+
+    private static bool DeclaresConverter(Type type) => type.IsDefined(typeof(JsonConverterAttribute), inherit: false);
+
+    private static void AddParts(JsonTypeInfo contract, HashSet<Type> parts)
+    {
+        if (!parts.Add(contract.Type))
+            return;
+        var members = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null }).Select(property => property.PropertyType);
+        var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(type => type.DerivedType);
+        foreach (var part in members.Concat(derived).Append(contract.KeyType).Append(contract.ElementType).OfType<Type>())
+            AddParts(JsonParts.ContractOf(part, contract), parts);
+    }
+
+    private static bool HasStandardNames(Type type, JsonSerializerOptions options)
+    {
+        try
+        {
+            return Enum.GetValues(type).Cast<object>()
+                .All(value => value.Equals(JsonSerializer.Deserialize(JsonSerializer.Serialize(value, type, options), type, StandardOptions)));
+        }
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+        {
+            // A converter can throw anything.
+            return false;
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Testing;
+using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>An enum's members can be added, removed and reordered without changing the meaning of what is stored.</summary>
+public class StoredEnumSpecs
+{
+    private enum Role
+    {
+        Viewer,
+        Editor,
+    }
+
+    [Flags]
+    private enum Rights
+    {
+        None = 0,
+        Read = 1,
+        Write = 2,
+    }
+
+    [JsonConverter(typeof(Letters))]
+    private enum Size
+    {
+        Small,
+        Large,
+    }
+
+    private sealed class Letters : JsonConverter<Size>
+    {
+        public override Size Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            reader.GetString() == "L" ? Size.Large : Size.Small;
+
+        public override void Write(Utf8JsonWriter writer, Size value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString()[..1]);
+    }
+
+    private sealed record Seat(Role Id, int Count);
+
+    private sealed record Team(Role Role, Rights? Rights = null, ImmutableDictionary<Role, Role>? Deputies = null, ImmutableList<Seat>? Seats = null);
+
+    private sealed record Shirt(Role Role, Size Size);
+
+    private sealed record Invite(Role Role) : IRoomCall<Role>;
+
+    private sealed record Touch : IRoomCall;
+
+    private sealed class InviteJob(ConcurrentQueue<Role> invited) : IRoomJob<Invite>
+    {
+        public Task RunAsync(Invite input, RoomJobContext job, CancellationToken cancel)
+        {
+            invited.Enqueue(input.Role);
+            return Task.CompletedTask;
+        }
+    }
+
+    [Room("team")]
+    private sealed class TeamRoom : Room<Team>
+    {
+        public Role Handle(Invite call)
+        {
+            Save(new Team(call.Role, Rights.Read | Rights.Write, ImmutableDictionary<Role, Role>.Empty.Add(call.Role, (Role)7)));
+            History.Append(call);
+            Jobs.Start("invite", call);
+            return call.Role;
+        }
+
+        public void Handle(Touch call) => Save(State with { Seats = State.Seats?.ConvertAll(seat => seat with { Count = seat.Count + 1 }) });
+
+        protected override Team Initial() => new(Role.Viewer);
+    }
+
+    [Room("shirt")]
+    private sealed class ShirtRoom : Room<Shirt>
+    {
+        public void Handle(Touch call) => Save(State);
+
+        protected override Shirt Initial() => new(Role.Editor, Size.Large);
+    }
+
+    [Fact]
+    public async Task States_entries_and_jobs_store_names_and_calls_keep_the_numbers_of_their_keys()
+    {
+        var invited = new ConcurrentQueue<Role>();
+        await using var rooms = new RoomHarness(services: services => services.AddSingleton(invited).AddRoom<TeamRoom>().AddRoomJob<InviteJob>());
+        var room = rooms.Runtime.Get<TeamRoom>("a");
+
+        await room.CallAsync(new Invite(Role.Editor));
+
+        var record = (await rooms.Runtime.Operations.InspectAsync(new("team", "a"), default))!.Record;
+        Assert.Equal("""{"role":"Editor","rights":"Read, Write","deputies":{"Editor":7},"seats":null}""", Encoding.UTF8.GetString(record.State!));
+        Assert.Equal("""{"role":"Editor"}""", Encoding.UTF8.GetString(record.History.Recent[0].Value!));
+        Assert.Equal("""{"role":"Editor"}""", Encoding.UTF8.GetString(rooms.Runtime.Jobs.Serialize(new Invite(Role.Editor)).Json));
+        Assert.Equal("""{"role":1}"""u8, rooms.Runtime.Types.Of(typeof(TeamRoom)).MethodsByName["Invite"].Call.WriteEscaped(new Invite(Role.Editor)));
+        Assert.Equal(new Invite(Role.Editor), Assert.Single(await room.ReadHistoryAsync<Invite>()).Value);
+        await Eventually.HoldsAsync(() => invited.Contains(Role.Editor), "the job gets its input");
+    }
+
+    [Fact]
+    public async Task Stored_numbers_open_and_become_names_with_the_next_save()
+    {
+        await using var room = TestRoom.Start<TeamRoom>();
+        await room.SetStateAsync("""{"role":1,"rights":2,"seats":[{"id":1,"count":1,"newer":true}]}""");
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal(
+            """{"role":"Editor","rights":"Write","deputies":null,"seats":[{"id":"Editor","count":2,"newer":true}]}""",
+            (await room.GetStateAsync<JsonElement>()).GetRawText());
+    }
+
+    [Fact]
+    public async Task A_name_that_is_gone_makes_the_state_unreadable()
+    {
+        await using var room = TestRoom.Start<TeamRoom>();
+        await room.SetStateAsync("""{"role":"Guest"}""");
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Touch()));
+
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Contains("The enum Role has no member 'Guest'", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Numbers_stay_beside_an_enum_with_its_own_spelling_because_version_0_16_cannot_read_both()
+    {
+        await using var room = TestRoom.Start<ShirtRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"role":1,"size":"L"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+    }
+}
