@@ -270,6 +270,10 @@ globalThis.ClusterActors = (() => {
   const isForbidden = error => / \(forbidden\)$/.test(error?.message);
   const admissionDelay = 500;
 
+  // An instance that has no capacity for a stream gets this pause in addition to the usual one.
+  const isOverloaded = error => / \(overloaded\)$/.test(error?.message);
+  const overloadDelay = 1000;
+
   // Keeps one stream open whenever there is a connection and its reader has room.
   class Stream {
     condition = reconnecting();
@@ -322,7 +326,7 @@ globalThis.ClusterActors = (() => {
           next: whileOpen(item => this.#receive(item)),
           error: whileOpen(error => {
             subscription.source = undefined;
-            this.#end(isUnexpected(error) ? reconnecting(error) : refused(error));
+            this.#end(isUnexpected(error) || isOverloaded(error) ? reconnecting(error) : refused(error));
           }),
           complete: whileOpen(() => {
             subscription.source = undefined;
@@ -371,7 +375,7 @@ globalThis.ClusterActors = (() => {
           this.#delay(admissionDelay);
         } else {
           this.#setCondition(condition);
-          this.#delay(delayAfter(this.#failures++));
+          this.#delay(delayAfter(this.#failures++) + (isOverloaded(condition.error) ? overloadDelay : 0));
           this.#reader.fail(condition.error);
         }
       });

@@ -22,6 +22,9 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
     // A client can open its stream before the one-way call that admits its user has arrived. So the first such refusal gets a second chance.
     private static readonly TimeSpan AdmissionDelay = TimeSpan.FromMilliseconds(500);
 
+    // An instance that has no capacity for a stream gets this pause in addition to the usual one.
+    private static readonly TimeSpan OverloadDelay = TimeSpan.FromSeconds(1);
+
     private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
     private readonly Channel<object> _backlog = Channel.CreateUnbounded<object>();
     private volatile LiveStatus _status = LiveStatus.Opening;
@@ -70,9 +73,11 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
 
     private static bool IsForbidden(Exception? failure) => failure is HubException && failure.Message.EndsWith(" (forbidden)", StringComparison.Ordinal);
 
+    private static bool IsOverloaded(Exception failure) => failure is HubException && failure.Message.EndsWith(" (overloaded)", StringComparison.Ordinal);
+
     private static LiveStatus StatusAfter(Exception failure) => failure switch
     {
-        HubException when !UnintendedError().IsMatch(failure.Message) => new(LiveState.Refused, failure),
+        HubException when !IsOverloaded(failure) && !UnintendedError().IsMatch(failure.Message) => new(LiveState.Refused, failure),
         HubException or InvalidDataException => new(LiveState.Reconnecting, failure),
 
         // The connection is lost, and has its own status.
@@ -138,7 +143,7 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
             {
                 SetStatus(StatusAfter(failure));
                 Report(failure);
-                await Task.Delay(RetryForever.DelayAfter(failures++), stop).ConfigureAwait(false);
+                await Task.Delay(RetryForever.DelayAfter(failures++) + (IsOverloaded(failure) ? OverloadDelay : TimeSpan.Zero), stop).ConfigureAwait(false);
             }
 
             if (failure is null || _backlog.Reader.Count >= MaxBacklog)

@@ -302,6 +302,23 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task An_overloaded_instance_is_no_refusal_and_is_asked_again_after_a_pause()
+    {
+        await using var connection = CreateConnection();
+        await connection.StartAsync();
+        var reading = connection.WatchAsync<int>("Read", [0], Options).FirstAsync(_limit.Token).AsTask();
+        var stream = await AcceptAsync();
+        var refusedAt = TimeProvider.System.GetTimestamp();
+
+        stream.Items.Complete(new HubException("The server cannot take another watch now. Try again later. (overloaded)"));
+
+        Assert.Equal(LiveState.Reconnecting, (await connection.WatchStatusAsync().FirstAsync(status => status.Error is not null, _limit.Token)).State);
+        (await AcceptAsync()).Patch("""[{"op":"replace","path":"","value":1}]""");
+        Assert.InRange(TimeProvider.System.GetElapsedTime(refusedAt).TotalSeconds, 0.9, double.MaxValue);
+        Assert.Equal(1, await reading);
+    }
+
+    [Fact]
     public async Task The_status_follows_a_refused_stream_an_expired_login_and_a_final_close()
     {
         await using var connection = CreateConnection();

@@ -314,6 +314,17 @@ test("A user who is admitted just after the stream has opened sees no refusal", 
   assert.deepEqual([errors, statuses.slice(statuses.indexOf("live"))], [[], ["live", "reconnecting", "live"]]);
 });
 
+test("An overloaded instance is no refusal, and is asked again after a pause", async context => {
+  const overloaded = "The server cannot take another watch now. Try again later. (overloaded)";
+  const { server, stream, values, shows } = await begin(context, watch);
+  const refusedAt = Date.now();
+  stream.end(overloaded);
+  await shows(`reconnecting: ${overloaded}`);
+  (await server.accept()).send(snapshot(1));
+  assert.ok(Date.now() - refusedAt >= 900);
+  await until(() => values.length > 0);
+});
+
 test("A second refusal is reported, and so is the first after an item", async context => {
   const stranger = await begin(context, follow);
   stranger.stream.end(forbidden);
