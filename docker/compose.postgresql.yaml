@@ -9,6 +9,8 @@
 #
 # Each instance publishes one client port from 9090 to 9099, and one dashboard port from 9280 to 9289. "docker compose ps" shows which.
 # A client can connect to any instance. All data is in the volume of the database.
+# The client ports are published on loopback only, because OPEN_DATA lets every client use the data. Remove it before you publish
+# them to other machines, as docs/operate/service.md describes.
 name: clusteractors-postgresql
 
 services:
@@ -23,12 +25,12 @@ services:
     environment:
       ClusterActors__postgreSql__connectionString: "Host=postgres;Database=fleet;Username=fleet;Password=${POSTGRES_PASSWORD:?set it in docker/.env}"
       HANDLER: "store" # the default, data, needs a disk
+      OPEN_DATA: "on"
+      PUBLIC_ADDRESS: "127.0.0.1"
       SECRET_FILE: "/run/secrets/fleet"
       CLUSTERACTORS_SECRET_FILE: "/run/secrets/fleet" # for operators' commands in the container
-      # Otherwise anyone who reaches a client port could list the nodes and their addresses.
-      ClusterActors__security__anonymousView: "off"
       DOTNET_EnableDiagnostics: "0" # they need a writable /tmp
-    ports: ["9090-9099:9090", "127.0.0.1:9280-9289:9280"]
+    ports: ["127.0.0.1:9090-9099:9090", "127.0.0.1:9280-9289:9280"]
     secrets: [fleet]
     depends_on: [postgres]
     restart: unless-stopped

@@ -10,7 +10,8 @@
 # The fleet survives the loss of either manager, because worker-1 is the third voter (CLUSTERS_WITNESS). Votes are stored
 # in the volumes, so keep them (docker compose down without -v). A voter that loses its volume must be readmitted.
 #
-# Clients connect to the published client ports. The cluster ports are not published, because all nodes share the "fleet" network.
+# The client ports are published on loopback only, because OPEN_DATA lets every client use the data. Remove it before you publish
+# them to other machines, as docs/operate/service.md describes. The cluster ports are not published, because all nodes share a network.
 name: clusteractors
 
 x-node: &node
@@ -28,8 +29,6 @@ x-fleet: &fleet
   CLUSTERS_WITNESS: worker-1:9292
   SECRET_FILE: /run/secrets/fleet
   CLUSTERACTORS_SECRET_FILE: /run/secrets/fleet # for operators' commands in the container
-  # Otherwise anyone who reaches a manager's client port could list the nodes and their addresses.
-  ClusterActors__security__anonymousView: "off"
 
 services:
   manager-1:
@@ -42,7 +41,7 @@ services:
       NODE: manager-1
       HOST: manager-1
       CLUSTERS_ROLE: "2"
-    ports: ["9090:9090", "127.0.0.1:9280:9280"]
+    ports: ["127.0.0.1:9090:9090", "127.0.0.1:9280:9280"]
     volumes: ["manager-1:/data"]
 
   manager-2:
@@ -52,21 +51,22 @@ services:
       NODE: manager-2
       HOST: manager-2
       CLUSTERS_ROLE: "2"
-    ports: ["9091:9090", "127.0.0.1:9281:9280"]
+    ports: ["127.0.0.1:9091:9090", "127.0.0.1:9281:9280"]
     volumes: ["manager-2:/data"]
 
-  # Clients are sent to PUBLIC_ADDRESS and PORT, and other nodes to CLUSTERS_HOST. Set PUBLIC_HOST for clients on other machines.
+  # Clients are sent to PUBLIC_ADDRESS and PORT, and other nodes to CLUSTERS_HOST.
   worker-1:
     <<: *node
     environment:
       <<: *fleet
       NODE: worker-1
-      HOST: ${PUBLIC_HOST:-127.0.0.1}
-      PUBLIC_ADDRESS: ${PUBLIC_HOST:-127.0.0.1}
+      HOST: 127.0.0.1
+      PUBLIC_ADDRESS: 127.0.0.1
       CLUSTERS_HOST: worker-1
       PORT: "9101"
       CLUSTERS_ROLE: "1"
-    ports: ["9101:9101"]
+      OPEN_DATA: "on"
+    ports: ["127.0.0.1:9101:9101"]
     volumes: ["worker-1:/data"]
 
   worker-2:
@@ -74,12 +74,13 @@ services:
     environment:
       <<: *fleet
       NODE: worker-2
-      HOST: ${PUBLIC_HOST:-127.0.0.1}
-      PUBLIC_ADDRESS: ${PUBLIC_HOST:-127.0.0.1}
+      HOST: 127.0.0.1
+      PUBLIC_ADDRESS: 127.0.0.1
       CLUSTERS_HOST: worker-2
       PORT: "9102"
       CLUSTERS_ROLE: "1"
-    ports: ["9102:9102"]
+      OPEN_DATA: "on"
+    ports: ["127.0.0.1:9102:9102"]
     volumes: ["worker-2:/data"]
 
 networks:

@@ -19,9 +19,10 @@ scrape_configs:
     static_configs:
       - targets: ["127.0.0.1:9280", "127.0.0.1:9281", "127.0.0.1:9282"]
 
-    # If viewing the fleet requires a secret. The viewer secret (security.viewerSecretFile) is enough.
+    # These three nodes have no secret. Nodes with one (security.secretFile) reply with 401 until you name its file here.
+    # Prefer a viewer secret (security.viewerSecretFile), which cannot command the fleet.
     # authorization:
-    #   credentials_file: /etc/cluster-actors/viewer.secret
+    #   credentials_file: /etc/clusteractors/viewer.secret
 
     # If the HTTP port has a certificate (http.certificate):
     # scheme: https

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
@@ -155,7 +154,8 @@ public static class NodeRegistration
     /// <param name="akka">The <c>akka</c> section of your configuration. Akka.Remote and Akka.Cluster settings apply to the
     /// fleet membership (<c>akkaMember</c>). All others apply to the actor system that the node is added to, and to the actors of
     /// <c>AddFleetActors</c>.</param>
-    /// <exception cref="Configuration.ConfigurationException">A value in <paramref name="akka"/> is invalid, or the node owns its key.</exception>
+    /// <exception cref="Configuration.ConfigurationException">A value in <paramref name="akka"/> is invalid, or the node owns its key. Or a
+    /// built-in handler would serve its data to a network without authentication.</exception>
     /// <exception cref="ArgumentException"><c>worker.handler</c> does not name a valid handler.</exception>
     public static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder,
@@ -179,8 +179,8 @@ public static class NodeRegistration
         ArgumentNullException.ThrowIfNull(settings);
         PackageVersions.Check();
         var stores = new OriginStores(settings.Node, BootClock.Instance);
-        if (handler is null && ConfigurationSummary.OpenData(settings) is { } warning)
-            builder.WithActors((system, _) => system.Log.Warning("{Warning}", warning));
+        if (handler is null && ClientExposure.FindOpenData(settings) is { } open)
+            throw new Configuration.ConfigurationException([open]);
         handler = settings.RunsWorker ? handler ?? HandlerServices.Named(settings.Worker.Handler, stores) : null;
 
         // The section may name types of the handler, which is loaded by now.

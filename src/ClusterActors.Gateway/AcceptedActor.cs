@@ -163,7 +163,7 @@ internal abstract class AcceptedActor(Connection connection, GatewaySettings set
             WebSocketWriter.WriteRefusal(Connection.Output, new HttpRefusal(503, "Service Unavailable", reason));
     }
 
-    private PeerReader OpeningReader() => new(Settings, Connection.LocalPort, takesHttp ? Readiness.Of(Context.System) : null, Connection.Output);
+    private PeerReader OpeningReader() => new(Settings, takesHttp ? Readiness.Of(Context.System) : null, Connection.Output);
 
     private int RefuseProxy(ReadOnlySpan<byte> bytes)
     {

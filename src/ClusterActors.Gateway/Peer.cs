@@ -130,10 +130,9 @@ internal abstract record Peer
 /// Reads the handshake of an accepted connection: raw (PROTOCOL.md section 1) or, on client ports, HTTP (section 7).
 /// </summary>
 /// <param name="settings">Limits and browser settings.</param>
-/// <param name="port">The port on which the connection was accepted.</param>
 /// <param name="readiness">The state for health checks; null on the cluster port, which does not serve HTTP.</param>
 /// <param name="output">Receives the response if the request is not a valid handshake.</param>
-internal readonly ref struct PeerReader(GatewaySettings settings, int port, Readiness? readiness, IBufferWriter<byte> output)
+internal readonly ref struct PeerReader(GatewaySettings settings, Readiness? readiness, IBufferWriter<byte> output)
 {
     private const string HealthPath = "/healthz";
     private const int MaxBytesWithToken = 16 * 1024;
@@ -179,7 +178,7 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
         var status = WebSocketUpgradeReader.TryRead(bytes, settings.MaxHttpHeadBytes, out var upgrade, out consumed, out var refusal);
         if (status == ReadStatus.NeedMore || (refusal?.Plain is { } plain && TryAnswerHealth(plain)))
             return status;
-        if (settings.Origins?.GetRefusal(upgrade?.Page ?? refusal?.Plain?.Page ?? refusal?.Negotiate?.Page, port) is { } foreign)
+        if (settings.Origins?.GetRefusal(upgrade?.Page ?? refusal?.Plain?.Page ?? refusal?.Negotiate?.Page) is { } foreign)
             refusal = foreign with { OmitsText = refusal?.OmitsText ?? false };
         else if (refusal?.Plain is { } asked && settings.Page?.TryWrite(asked, output) == true)
             return ReadStatus.Violation;
@@ -221,12 +220,12 @@ internal readonly ref struct PeerReader(GatewaySettings settings, int port, Read
 }
 
 /// <summary>
-/// Keeps web pages of other hosts out of a loopback client port. A local browser can reach that port, so any page that
-/// it shows could otherwise read and write there.
+/// Keeps the pages of other sites out of a client port. A browser connects for any page that it shows, also to ports that the page's
+/// own server cannot reach.
 /// </summary>
 /// <param name="allowed">Origins that are always allowed: <c>security.allowedOrigins</c>.</param>
-/// <param name="isPublic">Whether other machines can reach the port. If so, pages of the requested host are allowed too.</param>
-internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic = false)
+/// <param name="isLocal">Whether the port is meant for this machine only, so that no site's name should lead to it.</param>
+internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isLocal)
 {
     /// <summary>Allows every page.</summary>
     public const string Any = "*";
@@ -236,16 +235,13 @@ internal sealed class OriginPolicy(ImmutableArray<string> allowed, bool isPublic
 
     /// <summary>Checks the origin of a request. A request without one is not from a browser and is allowed.</summary>
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
-    public HttpRefusal? GetRefusal(PageOrigin? page, int port) =>
-        page is null || allowed.Contains(Any) || allowed.Contains(page.Origin, StringComparer.OrdinalIgnoreCase) ? null
-            : isPublic ?
-                page.IsOfHost
-                    ? null
-                    : HttpRefusal.Forbidden($"Pages of {Wording.Quote(page.Origin)} may not connect here. Add the origin to security.allowedOrigins.")
-            : !page.IsForeignOn(port) ? null
-            : HttpRefusal.Forbidden(
-                $"This port is local, and pages of {Wording.Quote(page.Origin)} may not connect. Add the origin to security.allowedOrigins, " +
-                "or use a proxy that forwards the Host header.");
+    public HttpRefusal? GetRefusal(PageOrigin? page) => page is null || Allows(page) ? null : HttpRefusal.Forbidden(
+        $"Pages of {Wording.Quote(page.Origin)} may not connect to {Wording.Quote(page.Host)}. Add the origin to security.allowedOrigins, "
+        + "or make your proxy forward the headers Host and X-Forwarded-For.");
+
+    private bool Allows(PageOrigin page) =>
+        !page.IsOfSite || page.IsLocal || (page.SharesCookies && !(isLocal && page.MayBeRebound))
+        || allowed.Contains(Any) || allowed.Contains(page.Origin, StringComparer.OrdinalIgnoreCase);
 }
 
 /// <summary>Determines the address at which other servers can reach a peer.</summary>

@@ -366,7 +366,7 @@ public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
         var package = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "clusteractors-*.tgz"));
         var (installed, why) = await Tools.RunAsync("npm", folder, "install", "--no-audit", "--no-fund", "--offline", package);
         Assert.True(installed == 0, why);
-        await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]");
+        await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", "security.allowedOrigins=[null]");
         var worker = $"127.0.0.1:{node.BusinessPorts[0]}";
 
         // Node.js 20 has a WebSocket only when it is told so.

@@ -32,7 +32,6 @@ public static class ConfigurationSummary
             Http(settings.Http),
             .. Commands(settings),
             .. Warnings(settings).Select(warning => $"Warning: {warning}"),
-            .. PossiblyOpenData(settings),
             .. Changes(settings),
         ];
     }
@@ -125,26 +124,6 @@ public static class ConfigurationSummary
                 + $"To run several nodes on one machine, give all of them the address {bound}, and each its own ports."
             : null;
     }
-
-    /// <summary>Returns a warning if <c>worker.handler</c> serves a store to the network without authentication; otherwise null.</summary>
-    /// <remarks>It is not one of the <see cref="Warnings"/>, because a program can replace that handler in its code.</remarks>
-    internal static string? OpenData(NodeSettings settings)
-    {
-        var servesData = settings is { RunsWorker: true, Worker.Handler: "data" or "store" };
-
-        // Without a configured port, the common TLS settings apply to the one that a command opens.
-        var needsCertificate = settings.Ports.DefaultIfEmpty().All(port => settings.Tls.Of(port)?.ClientCertificates == ClientCertificateDemand.Require);
-        if (!servesData || IPAddress.IsLoopback(settings.BusinessBindAddress) || settings.Tokens.Keys.Length > 0 || needsCertificate)
-            return null;
-        return $"With worker.handler = {settings.Worker.Handler}, anyone who reaches a client port can read, change and delete the stored data. "
-            + $"The client ports listen on {Where(settings.BusinessBindAddress)}, and clients do not need the fleet's secret. "
-            + "Require tokens (tokens.keys) or certificates (tls.clientCertificates = require), set worker.handler to your own handler, "
-            + "or restrict the ports with bind or a firewall.";
-    }
-
-    // The settings do not show which program will read them.
-    private static string[] PossiblyOpenData(NodeSettings settings) =>
-        OpenData(settings) is { } warning ? [$"Warning: {warning} Ignore this if your application registers its hubs or its handler in code."] : [];
 
     private static string? MissingSecret(NodeSettings settings)
     {

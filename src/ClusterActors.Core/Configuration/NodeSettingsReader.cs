@@ -72,6 +72,8 @@ internal static class NodeSettingsReader
             settings = DisposableNode.Complete(settings, section, below, machineName, environment);
         NodeSettingsRules.Check(settings, reader.Refuse, journal.NeedsNoPort);
         settings.Worker.Limits.Check(reader, settings.Connection.MaxMessageBytes);
+        if (settings.RunsWorker)
+            settings.Tokens.CheckForWorker(reader.Section("tokens"));
         var (node, former) = settings.Node.Length > 0 ? (settings.Node, null) : DefaultNode(settings, machineName);
         return settings with
         {

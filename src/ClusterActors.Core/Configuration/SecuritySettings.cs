@@ -24,7 +24,7 @@ public sealed record SecuritySettings
     /// <summary>The secret for backends, which allows only the push API. Key <c>pushSecretFile</c>.</summary>
     public SharedSecret? PushSecret { get; init; }
 
-    /// <summary>Whether the fleet can be viewed without authentication. Key <c>anonymousView</c>, on or off.</summary>
+    /// <summary>Whether the fleet can be viewed without authentication. Key <c>anonymousView</c>; by default, only without a secret.</summary>
     public required bool AnonymousView { get; init; }
 
     /// <summary>Whether other machines can use the cluster port without authentication. Key <c>insecure</c>, on or off.</summary>
@@ -34,7 +34,7 @@ public sealed record SecuritySettings
     internal bool OpenData { get; init; }
 
     /// <summary>
-    /// The web origins that client ports accept, even on loopback: <c>null</c> for local files, <c>*</c> for all. Key
+    /// The web origins of other hosts that client ports accept: <c>null</c> for local files, <c>*</c> for all. Key
     /// <c>allowedOrigins</c>.
     /// </summary>
     public ImmutableArray<string> AllowedOrigins { get; init; } = [];
@@ -113,13 +113,14 @@ public sealed record SecuritySettings
 
     internal static SecuritySettings Read(SettingsReader reader)
     {
+        var secret = Read(reader, "secretFile");
         var settings = new SecuritySettings
         {
-            Secret = Read(reader, "secretFile"),
+            Secret = secret,
             OperatorSecret = Read(reader, "operatorSecretFile"),
             ViewerSecret = Read(reader, "viewerSecretFile"),
             PushSecret = Read(reader, "pushSecretFile"),
-            AnonymousView = reader.OnOff("anonymousView"),
+            AnonymousView = reader.OnOffOrAuto("anonymousView") ?? (secret is null),
             Insecure = reader.OnOff("insecure"),
             OpenData = reader.OnOff("openData"),
             AllowedOrigins = reader.List<string>(

@@ -115,6 +115,14 @@ internal static class SettingParsers
         return value || word is "OFF" or "FALSE" or "NO" or "0" ? null : "it is not a valid option";
     }
 
+    /// <summary>Accepts a switch, or <c>auto</c> as <see langword="null"/>.</summary>
+    public static string? SwitchOrAuto(HoconNode written, out bool? value)
+    {
+        var problem = Switch(written, out var isOn);
+        value = problem is null ? isOn : null;
+        return written is HoconScalar scalar && scalar.Text.Trim().Equals("auto", StringComparison.OrdinalIgnoreCase) ? null : problem;
+    }
+
     public static SettingParser<T> Choice<T>(params (string Name, T Value)[] choices) => (HoconNode written, out T value) =>
     {
         foreach (var (name, choice) in choices)

@@ -52,6 +52,9 @@ internal sealed class SettingsReader(
 
     public bool OnOff(string name) => Read<bool>(name, "off or on", SettingParsers.Switch);
 
+    /// <summary>Reads a switch; <see langword="null"/> for auto.</summary>
+    public bool? OnOffOrAuto(string name) => Read<bool?>(name, "auto, off or on", SettingParsers.SwitchOrAuto);
+
     public bool ZeroOrOne(string name) => Read<bool>(name, "0 or 1", SettingParsers.Switch);
 
     public T Choice<T>(string name, params (string Name, T Value)[] choices) =>

@@ -126,6 +126,8 @@ public sealed record PortTlsSettings
             reader.Refuse(TlsSetting.Key, Plain, "empty, or certificate to be set too", TlsSetting.Certificate);
         if (settings.PasswordFile.Length > 0)
             reader.Refuse(TlsSetting.PasswordFile, Plain, "empty, or certificate to be set too", TlsSetting.Certificate);
+        if (settings.ClientCertificates == ClientCertificateDemand.Require)
+            reader.Refuse("clientCertificates", Plain, "off, or certificate to be set too", TlsSetting.Certificate);
         return settings;
     }
 

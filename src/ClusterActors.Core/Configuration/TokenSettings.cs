@@ -77,6 +77,13 @@ public sealed record TokenSettings
         return settings;
     }
 
+    /// <summary>Refuses an issuer or an audience without keys. Only workers check tokens, so a manager may share such settings.</summary>
+    internal void CheckForWorker(SettingsReader reader)
+    {
+        if (Keys.Length == 0 && (Issuer.Length > 0 || !Audiences.IsEmpty))
+            reader.Refuse(KeysKey, "no token is checked without keys", $"{KeysForm}, or else neither issuer nor audience", IssuerKey, AudienceKey);
+    }
+
     /// <summary>The lines for <c>check-config</c>.</summary>
     internal IEnumerable<string> Describe()
     {
@@ -90,12 +97,7 @@ public sealed record TokenSettings
     internal IEnumerable<string> Warnings()
     {
         if (Keys.Length == 0)
-        {
-            if (Issuer.Length > 0 || !Audiences.IsEmpty)
-                yield return "tokens.issuer and tokens.audience have no effect, because tokens.keys is empty: no token is checked.";
             yield break;
-        }
-
         foreach (var problem in FileKeys?.Problems ?? [])
             yield return $"A token key in {Keys} is not used: {problem}.";
         if (Issuer.Length == 0)
@@ -118,8 +120,7 @@ public sealed record TokenSettings
 
     private void CheckUrl(SettingsReader reader)
     {
-        const string Mandatory =
-            "it must be set when keys come from OpenID discovery, because a provider signs the tokens of all its applications with the same keys";
+        const string Mandatory = "it must be set when keys come from a URL, because a provider signs the tokens of all its applications with the same keys";
         if (!Uri.TryCreate(Keys, UriKind.Absolute, out var url))
         {
             reader.Refuse(KeysKey, "it is not a valid URL", KeysForm);
@@ -134,9 +135,9 @@ public sealed record TokenSettings
                 "over http, anyone on the network path could replace the keys",
                 "an https URL, or allowHttp = on in a network that you trust",
                 "allowHttp");
-        if (KeyLocation.IsDiscovery(url) && Issuer.Length == 0)
+        if (Issuer.Length == 0)
             reader.Refuse(IssuerKey, Mandatory, "the iss claim of your tokens");
-        if (KeyLocation.IsDiscovery(url) && Audiences.IsEmpty)
+        if (Audiences.IsEmpty)
             reader.Refuse(AudienceKey, Mandatory, "the aud claim of your tokens, or a list of several");
     }
 

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
@@ -10,7 +9,6 @@ using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Gateway.Links;
-using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Reloading;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
@@ -51,7 +49,7 @@ internal sealed class GatewayFeature : INodeFeature
         RedialMax = settings.Links.RedialMax,
         CommandAnswerLimit = (settings.Manager.CommandTimeout * 2) + CommandAnswerMargin,
         Page = settings.RunsWorker ? WorkerPage.Of(settings.Worker) : null,
-        CurrentOrigins = live.Derive(OriginsOf),
+        CurrentOrigins = live.Derive(static current => new OriginPolicy(current.Security.AllowedOrigins, ClientExposure.IsLocal(current))),
         Proxies = TrustedProxies.Of(settings.Security),
         Access = new AccessPolicy(() => live.Current.Security, settings.Compat.Peers),
         ClusterTls = settings.Security.Secret is null ? null : new TlsRole.Listener(OwnCertificate.Create(), TakesPlain: true),
@@ -109,12 +107,5 @@ internal sealed class GatewayFeature : INodeFeature
     {
         var reloader = node.Live.Reloader = node.System.ActorOf(ReloadActor.Props(node.Live, node.Time), "reload");
         node.Get<RequestRoutes>().Add<ReloadRequest>((request, source) => new Route(reloader, new ReloadOrder(request, source.Address)));
-    }
-
-    /// <summary>A public port accepts every web origin unless origins are configured.</summary>
-    private static OriginPolicy? OriginsOf(NodeSettings settings)
-    {
-        var isPublic = !IPAddress.IsLoopback(settings.BusinessBindAddress);
-        return isPublic && settings.Security.AllowedOrigins is [PageOrigin.Opaque] ? null : new OriginPolicy(settings.Security.AllowedOrigins, isPublic);
     }
 }

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Gateway;
 using ClusterActors.Client;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
+using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Messages;
 using Microsoft.Extensions.Configuration;
 
@@ -118,7 +119,7 @@ internal sealed record DevLayout(IReadOnlyList<DevNodeOptions> Nodes, string Dat
         var message = worker.Handler switch { "chat" => " \"op=enter&room=lobby&name=Bo\"", "data" => "", _ => " hello" };
         yield return "";
         yield return "In another terminal:";
-        yield return $"  {program} status {managers}";
+        yield return $"  {program} status {managers}{Banner.SecretOption(Nodes[0].Settings)}";
         if (worker.Handler == "store")
         {
             yield return $"  {program} try \"op=put&key=user/5&value=Bo\" {managers}";

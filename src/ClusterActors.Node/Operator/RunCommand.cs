@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Membership.Configuration;
 using ClusterActors.Node.Run;
 
@@ -86,6 +87,13 @@ internal static class CheckConfigCommand
         try
         {
             var (settings, akka) = options.Load();
+            if (ClientExposure.FindOpenData(settings) is { } open)
+            {
+                console.WriteError(open.Sentence);
+                console.WriteError("To check the settings of an application that registers its hubs or its handler in code, add --set worker.handler=echo.");
+                return ExitCodes.Configuration;
+            }
+
             var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
 
             // The same settings are valid for an application that registers its hubs or its handler in code.

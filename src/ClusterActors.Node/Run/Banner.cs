@@ -15,10 +15,11 @@ internal static class Banner
     {
         yield return "";
         yield return $"ClusterActors node {settings.Node}: {Role(settings)}";
+        var view = settings.Security.AnonymousView ? ", action=9 shows the fleet" : "";
         foreach (var port in ports.BusinessPorts)
             yield return settings.RunsWorker
                 ? $"  clients    {At(settings, port)}   {Url(settings, port)}   (handler {settings.Worker.Handler})"
-                : $"  clients    {At(settings, port)}   {Url(settings, port)}   (action=0 requests a worker, action=9 shows the fleet)";
+                : $"  clients    {At(settings, port)}   {Url(settings, port)}   (action=0 requests a worker{view})";
         if (ports.ClusterPort is { } cluster)
             yield return $"  cluster    {At(settings, cluster)}   (workers and operators)";
         if (dashboard is not null)
@@ -40,6 +41,12 @@ internal static class Banner
             : Quoted(Shortest(Environment.ProcessPath ?? own));
     }
 
+    /// <summary>Returns the option with which a command may view this node's fleet, after a space; empty if it needs none.</summary>
+    public static string SecretOption(NodeSettings settings) =>
+        !settings.Security.AnonymousView && (settings.Security.OperatorSecret ?? settings.Security.Secret)?.FilePath is { } file
+            ? $" --secret-file {Quoted(file)}"
+            : "";
+
     /// <summary>Whether <see cref="ProgramName"/> in a search path is a program, or a link to it such as the installed tool.</summary>
     internal static bool IsOnPath(string program, string searchPath)
     {
@@ -56,9 +63,9 @@ internal static class Banner
         {
             var manager = cluster == 9292 ? "" : $" --manager 127.0.0.1:{cluster}";
             yield return "Try next, in another terminal:";
-            yield return $"  {command} status{manager}      show the fleet (--watch refreshes it)";
-            yield return $"  {command} allocate{manager}    show which worker a client is sent to (--explain shows why)";
-            yield return $"  {command} try{manager}         connect as a client and send a message";
+            yield return $"  {command} status{manager}{SecretOption(settings)}      show the fleet (--watch refreshes it)";
+            yield return $"  {command} allocate{manager}{SecretOption(settings)}    show which worker a client is sent to (--explain shows why)";
+            yield return $"  {command} try{manager}{SecretOption(settings)}         connect as a client and send a message";
         }
         else if (settings is { ClustersSwitch: true, PostgreSql.IsOn: true })
         {
@@ -67,7 +74,7 @@ internal static class Banner
         else if (settings.ClustersSwitch)
         {
             yield return "This node reports to " + string.Join(" and ", settings.ClustersServer) + ". To see it in the fleet, run:";
-            yield return $"  {command} status --manager {settings.ClustersServer[0]}";
+            yield return $"  {command} status --manager {settings.ClustersServer[0]}{SecretOption(settings)}";
         }
         else
         {

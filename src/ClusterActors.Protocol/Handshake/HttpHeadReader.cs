@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Globalization;
 using System.Net;
 using System.Text;
 
@@ -195,23 +194,6 @@ public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
     private const string Http = "http://";
     private const string Https = "https://";
 
-    /// <summary>
-    /// Returns whether a page from another machine may have made a local browser connect directly to a local port. Always
-    /// false behind a proxy, which serves the public site.
-    /// </summary>
-    /// <param name="port">The port on which the request arrived.</param>
-    public bool IsForeignOn(int port)
-    {
-        var isEncrypted = Origin.StartsWith(Https, StringComparison.OrdinalIgnoreCase);
-        if (IsForwarded || (Origin != Opaque && !IsForeign(isEncrypted ? Https : Http)))
-            return false;
-
-        // Any other Host is a public site behind a proxy, or DNS rebinding. With rebinding, Host names this port and the
-        // page is unencrypted, because browsers do not let HTTPS pages use ws:// with such a name.
-        var (name, to) = Split(Host);
-        return IsThisMachine(name) || (!isEncrypted && to == port);
-    }
-
     /// <summary>Whether the page has the same host and port that the browser addressed.</summary>
     public bool IsOfHost =>
         Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme && Origin[(scheme + 3)..].Equals(Host, StringComparison.OrdinalIgnoreCase);
@@ -220,29 +202,38 @@ public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
     /// Whether the page has the host name that the browser addressed, on any port. Such a page has the same cookies (RFC 6265
     /// section 8.5).
     /// </summary>
-    public bool SharesCookies => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme
-        && Split(Origin[(scheme + 3)..]).Name.Equals(HostName, StringComparison.OrdinalIgnoreCase);
+    public bool SharesCookies => HostName.Equals(PageName, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether a web site can have this origin. Other schemes belong to programs and browser extensions, which the user installed.</summary>
+    internal bool IsOfSite => Origin == Opaque || HasScheme(Http) || HasScheme(Https);
+
+    /// <summary>Whether a page of the browser's own machine addresses that machine.</summary>
+    internal bool IsLocal => PageName is { } name && IsThisMachine(name) && IsThisMachine(HostName);
+
+    /// <summary>
+    /// Whether a site may have pointed its own name at the browser's machine (DNS rebinding). Such a request is direct, and its page is
+    /// unencrypted, because browsers do not let HTTPS pages use ws:// with such a name.
+    /// </summary>
+    internal bool MayBeRebound => !IsForwarded && HasScheme(Http) && !IsThisMachine(HostName) && !IPAddress.TryParse(HostName, out _);
 
     /// <summary>The host that the browser addressed, without its port.</summary>
-    internal string HostName => Split(Host).Name;
+    internal string HostName => NameOf(Host);
 
     /// <summary>Whether the browser must have used TLS. An HTTPS page can send plain requests only directly to its own machine.</summary>
-    internal bool RequiresTls => Origin.StartsWith(Https, StringComparison.OrdinalIgnoreCase) && (IsForwarded || !IsThisMachine(HostName));
+    internal bool RequiresTls => HasScheme(Https) && (IsForwarded || !IsThisMachine(HostName));
 
-    // Other schemes belong to browser extensions and embedded browsers, which the user installed.
-    private bool IsForeign(string scheme) =>
-        Origin.StartsWith(scheme, StringComparison.OrdinalIgnoreCase) && !IsThisMachine(Split(Origin[scheme.Length..]).Name);
+    private string? PageName => Origin.IndexOf("://", StringComparison.Ordinal) is > 0 and var scheme ? NameOf(Origin[(scheme + 3)..]) : null;
+
+    private bool HasScheme(string scheme) => Origin.StartsWith(scheme, StringComparison.OrdinalIgnoreCase);
 
     private static bool IsThisMachine(string name) =>
         name.Equals("localhost", StringComparison.OrdinalIgnoreCase)
         || name.EndsWith(".localhost", StringComparison.OrdinalIgnoreCase)
         || (IPAddress.TryParse(name, out var ip) && (IPAddress.IsLoopback(ip) || ip.Equals(IPAddress.Any) || ip.Equals(IPAddress.IPv6Any)));
 
-    private static (string Name, int Port) Split(string authority)
+    private static string NameOf(string authority)
     {
         var colon = authority.LastIndexOf(':');
-        var hasPort = colon > authority.LastIndexOf(']');
-        var name = (hasPort ? authority[..colon] : authority).TrimEnd('.');
-        return (name, hasPort && int.TryParse(authority.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 80);
+        return (colon > authority.LastIndexOf(']') ? authority[..colon] : authority).TrimEnd('.');
     }
 }

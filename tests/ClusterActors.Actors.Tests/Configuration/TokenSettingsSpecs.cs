@@ -8,6 +8,7 @@ namespace ClusterActors.Actors.Tests.Configuration;
 public sealed class TokenSettingsSpecs
 {
     private const string Discovery = "https://login.example.com/.well-known/openid-configuration";
+    private const string KeySet = "https://login.example.com/keys";
 
     [Theory]
     [InlineData("shop", new[] { "shop" })]
@@ -17,12 +18,16 @@ public sealed class TokenSettingsSpecs
     [InlineData("{ 0 = shop, 1 = chat }", new[] { "shop", "chat" })] // from appsettings.json
     [InlineData("[]", new string[0])]
     public void The_audience_is_one_text_or_a_list(string written, string[] audiences) =>
-        Assert.Equal(audiences, Read($"audience = {written}").Tokens.Audiences);
+        Assert.Equal(audiences, Loading.Text($"clusterActors {{ clustersRole = 2, tokens.audience = {written} }}").Settings.Tokens.Audiences);
 
     [Theory]
-    [InlineData($"keys = \"{Discovery}\", audience = shop", "tokens.issuer = \"\": it must be set when keys come from OpenID discovery")]
-    [InlineData($"keys = \"{Discovery}?p=policy\", issuer = us", "tokens.audience = \"\": it must be set when keys come from OpenID discovery")]
-    [InlineData("keys = \"http://login.example.com/keys\"", "anyone on the network path could replace the keys")]
+    [InlineData($"keys = \"{Discovery}\", audience = shop", "tokens.issuer = \"\": it must be set when keys come from a URL")]
+    [InlineData($"keys = \"{Discovery}?p=policy\", issuer = us", "tokens.audience = \"\": it must be set when keys come from a URL")]
+    [InlineData($"keys = \"{KeySet}\", audience = shop", "tokens.issuer = \"\": it must be set when keys come from a URL")]
+    [InlineData($"keys = \"{KeySet}\", issuer = us", "tokens.audience = \"\": it must be set when keys come from a URL")]
+    [InlineData("issuer = us", "tokens.keys = \"\": no token is checked without keys")]
+    [InlineData("audience = shop, keys = \"\"", "tokens.keys = \"\": no token is checked without keys")]
+    [InlineData("keys = \"http://login.example.com/keys\", issuer = us, audience = shop", "anyone on the network path could replace the keys")]
     [InlineData("keys = \"https://\"", "it is not a valid URL")]
     [InlineData("audience = [\"\"]", "an element is empty")]
     [InlineData("refreshInterval = 1m", "a duration from 5m to 1d")]
@@ -30,11 +35,8 @@ public sealed class TokenSettingsSpecs
         Assert.Contains(error, Assert.Single(Loading.Errors(() => Read(hocon))).Sentence, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData("keys = \"https://login.example.com/keys\", audience = shop", "tokens.issuer is not set")]
-    [InlineData("keys = \"https://login.example.com/keys\", issuer = us", "tokens.audience is not set")]
     [InlineData("keys = \"https://login.example.com/keys\", issuer = us, audience = \"a,b\"", "tokens.audience is the single audience")]
     [InlineData("keys = \"http://keycloak/keys\", issuer = us, audience = shop, allowHttp = on", "fetched without TLS")]
-    [InlineData("issuer = us", "no token is checked")]
     public void A_doubtful_setting_is_warned_about(string hocon, string warning) =>
         Assert.Contains(warning, Assert.Single(ConfigurationSummary.Describe(Read(hocon)), line => line.StartsWith("Warning: ", StringComparison.Ordinal)), StringComparison.Ordinal);
 

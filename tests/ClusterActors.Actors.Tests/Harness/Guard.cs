@@ -16,6 +16,9 @@ internal sealed class Guard : IDisposable
     public string Settings =>
         $"security {{ secretFile = \"{FileOf(AccessScope.Node)}\", operatorSecretFile = \"{FileOf(AccessScope.Operator)}\", viewerSecretFile = \"{FileOf(AccessScope.Viewer)}\" }}";
 
+    /// <summary>The same for a manager whose view the test reads without a secret.</summary>
+    public string ViewableSettings => $"{Settings}\nsecurity.anonymousView = on";
+
     /// <summary>Shakes hands, checks that the far end knows the secret of a scope, and asks to be taken for somebody.</summary>
     /// <param name="port">Cluster port.</param>
     /// <param name="scope">What the handshake says.</param>

@@ -19,7 +19,8 @@ public sealed class CutOffOwnerSpecs
         await using var network = await IsolatedNetwork.CreateAsync(Servers);
         using var files = new TemporaryFiles();
         var secret = files.Write("fleet.secret", "the secret of these servers");
-        await using var fleet = new DataFleet(Servers - 1, 4, network, $"security.secretFile={secret}", "links.timeout=2s", "backup.whenShort=refuse");
+        await using var fleet = new DataFleet(
+            Servers - 1, 4, network, $"security.secretFile={secret}", "security.openData=on", "security.anonymousView=on", "links.timeout=2s", "backup.whenShort=refuse");
         await fleet.HealAsync();
         var (owner, heir) = (fleet.Owner, fleet.Workers[2]);
         await using (var load = await fleet.LoadAsync())

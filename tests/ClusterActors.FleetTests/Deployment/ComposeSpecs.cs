@@ -46,7 +46,7 @@ public sealed class ComposeSpecs : IAsyncLifetime, IDisposable
 
         Assert.Equal("127.0.0.1", allocation.Url?.Host);
         var (worker, port) = (Array.FindIndex(services, service => service.Name == allocation.Node), allocation.Url!.Port);
-        Assert.Contains($"\"{port}:{port}\"", services[worker].Text, StringComparison.Ordinal);
+        Assert.Contains($"\"127.0.0.1:{port}:{port}\"", services[worker].Text, StringComparison.Ordinal);
         await AskUntilAsync(Hosts[worker], port, Put, "ok=1");
     }
 
@@ -69,7 +69,8 @@ public sealed class ComposeSpecs : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Check_config_warns_of_the_default_handler_on_PostgreSQL()
     {
-        await using var check = NodeProcess.Start("check-config", "hocon/docker.hocon", "--set", "postgreSql.connectionString=\"Host=127.0.0.1\"");
+        await using var check = NodeProcess.Start(
+            "check-config", "hocon/docker.hocon", "--set", "security.openData=on", "--set", "postgreSql.connectionString=\"Host=127.0.0.1\"");
 
         Assert.Equal(0, await check.EndAsync());
         Assert.Contains("Warning: worker.handler = data", check.Output, StringComparison.Ordinal);
@@ -80,7 +81,7 @@ public sealed class ComposeSpecs : IAsyncLifetime, IDisposable
     {
         var services = await CreateNetworkAsync("compose.yaml");
 
-        var worker = Start(services, services.Length - 1, ["CLUSTERS_ROLE=1", "CLUSTERS_SERVER=manager-1:9292"]);
+        var worker = Start(services, services.Length - 1, ["CLUSTERS_ROLE=1", "HANDLER=echo", "CLUSTERS_SERVER=manager-1:9292"]);
 
         await Eventually.HoldsAsync(() => worker.Output.Contains("This node has no secret", StringComparison.Ordinal), () => worker.Output);
     }

@@ -42,7 +42,7 @@ public sealed class KubernetesPageSpecs : IDisposable
         _files.Write("secrets/fleet", Guid.NewGuid().ToString());
 
         await using var check = NodeProcess.StartWithin(
-            ["env", .. variables, .. more], ["check-config", _files.Write("empty.hocon", "clusterActors {}"), "--env"]);
+            ["env", .. variables, .. more], ["check-config", _files.Write("empty.hocon", "clusterActors {}"), "--env", "--set", "worker.handler=echo"]);
 
         Assert.True(await check.EndAsync() == 0, check.Output);
         Assert.Contains("port 9292 on every address of this machine", check.Output, StringComparison.Ordinal);

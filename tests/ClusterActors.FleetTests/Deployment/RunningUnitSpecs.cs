@@ -21,7 +21,7 @@ public sealed class RunningUnitSpecs
         var commands = CommandsOfManual()
             .Replace("192.168.1.21", "127.0.0.1", StringComparison.Ordinal)
             .Replace("192.168.1.10:9292", "127.0.0.1:9300", StringComparison.Ordinal)
-            .Replace("clustersRole = 1", "clustersRole = 1, node = worker-1, worker.handler = data, store.reserve = 1MiB", StringComparison.Ordinal);
+            .Replace("worker.handler = echo", "node = worker-1, worker.handler = data, store.reserve = 1MiB", StringComparison.Ordinal);
         await machine.RunAsync($"""
             test ! -e /bin/kill
             (umask 077; head -c 32 /dev/urandom | base64 >fleet.secret)

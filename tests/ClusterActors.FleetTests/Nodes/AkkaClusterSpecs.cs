@@ -68,6 +68,7 @@ public static class AkkaClusterSpecs
             var secret = $"security.secretFile=\"{files.Write("secret", "known to both and to nobody else")}\"";
             await using var fleet = new AkkaFleet("m", "w1");
             fleet.Settings.Add(secret);
+            fleet.Settings.Add("security.anonymousView=on");
             await fleet.StartAllAsync();
             await fleet.SeesAsync("m", "w1", MemberState.Up);
             await fleet.LogsAsync(fleet["m"], $"member w1 at akka.ssl.tcp://cluster-actors@127.0.0.1:{fleet.AkkaPortOf("w1")} is Up");

@@ -68,7 +68,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public async Task The_page_example_gets_a_reply()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var node = await StartNodeAsync();
+        await using var node = await StartNodeAsync("security.allowedOrigins=[null]");
         await using var browser = Browser.Start();
 
         using var tab = await browser.OpenAsync(new Uri(WriteNpmExample(2, "example.html", node)).ToString());
@@ -108,7 +108,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public async Task A_browser_learns_that_its_token_was_rejected_and_connects_with_a_new_one()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var node = await StartNodeAsync(RequireTokens);
+        await using var node = await StartNodeAsync(RequireTokens, "security.allowedOrigins=[null]");
         var page = _files.Write("token.html", $$"""
             <script src="node_modules/clusteractors/clusteractors.js"></script>
             <script>

@@ -23,8 +23,7 @@ public sealed class GuardedFleetSpecs(GuardedFleetSpecs.Guarded fleet) : IClassF
             Manager = await NodeProcess.RunManagerAsync(
                 $"security.secretFile={FileOf("servers")}",
                 $"security.operatorSecretFile={FileOf("operators")}",
-                $"security.viewerSecretFile={FileOf("viewers")}",
-                "security.anonymousView=off");
+                $"security.viewerSecretFile={FileOf("viewers")}");
             Worker = await NodeProcess.RunWorkerAsync("worker-1", [Manager.ClusterPort], $"security.secretFile={FileOf("servers")}");
         }
 

@@ -58,8 +58,8 @@ public class WebSocketClientSpecs
     public async Task A_browser_asks_the_manager_and_is_served_by_the_worker_it_is_sent_to()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var manager = await NodeProcess.RunManagerAsync();
-        await using var worker = await NodeProcess.RunWorkerAsync("worker", [manager.ClusterPort]);
+        await using var manager = await NodeProcess.RunManagerAsync("security.allowedOrigins=[null]");
+        await using var worker = await NodeProcess.RunWorkerAsync("worker", [manager.ClusterPort], "security.allowedOrigins=[null]");
         await Fleet.SeesAsync(manager.Manager, "worker", Protocol.Messages.ServerState.Up);
         var page = new Uri(Path.Combine(Repository.Root, "docs", "browser-client.html"));
         var query = $"?go&manager={Uri.EscapeDataString($"ws://127.0.0.1:{manager.BusinessPorts[0]}/")}";
@@ -78,7 +78,7 @@ public class WebSocketClientSpecs
     public async Task A_browser_that_requests_an_allocation_from_a_standalone_worker_is_served_by_that_worker(string handler)
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", $"worker.handler={handler}");
+        await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", $"worker.handler={handler}", "security.allowedOrigins=[null]");
         var page = new Uri(Path.Combine(Repository.Root, "docs", "browser-client.html"));
         await using var browser = Browser.Start();
 

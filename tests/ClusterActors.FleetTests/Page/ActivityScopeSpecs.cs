@@ -11,7 +11,8 @@ public sealed class ActivityScopeSpecs
     public async Task A_manager_refuses_the_details_and_a_standalone_dashboard_does_without_them()
     {
         using var files = new TemporaryFiles();
-        await using var manager = await NodeProcess.RunManagerAsync($"security.secretFile=\"{files.Write("secret", "secret-of-the-servers")}\"");
+        await using var manager = await NodeProcess.RunManagerAsync(
+            $"security.secretFile=\"{files.Write("secret", "secret-of-the-servers")}\"", "security.anonymousView=on");
         await using var client = new ManagerClient([manager.Manager]);
         var port = FreePort.Next();
         await using var dashboard = NodeProcess.Start("dashboard", "--manager", manager.Manager.ToString(), "--port", $"{port}");

@@ -72,7 +72,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
 
         var console = await ReloadAsync();
 
-        Assert.Contains("manager: applied security.allowedOrigins: [null] -> [https://shop.example]", console.Lines);
+        Assert.Contains("manager: applied security.allowedOrigins: [] -> [https://shop.example]", console.Lines);
         Assert.Contains("worker: applied worker.maxClientCount: 10000 -> 1", console.Lines);
         Assert.Contains("worker: restart needed for worker.threads: 0 -> 3", console.Lines);
         Assert.Equal(HttpStatusCode.SwitchingProtocols, await ConnectAsync(nodes.Manager, "Origin", "https://shop.example"));

@@ -34,10 +34,6 @@ public class ConfigurationSummarySpecs
                 "Commands can scale it up to 256 worker threads, 64 event loops and 64 client ports; a restart discards their changes.",
                 "Warning: Other nodes are given the address 10.0.0.2, but the cluster ports listen on loopback only and cannot be reached from other machines. "
                     + "Set security.secretFile to open them to nodes that have the secret.",
-                "Warning: With worker.handler = data, anyone who reaches a client port can read, change and delete the stored data. "
-                    + "The client ports listen on every address of this machine, and clients do not need the fleet's secret. "
-                    + "Require tokens (tokens.keys) or certificates (tls.clientCertificates = require), set worker.handler to your own handler, "
-                    + "or restrict the ports with bind or a firewall. Ignore this if your application registers its hubs or its handler in code.",
                 "Settings that differ from their defaults:",
                 "node = w, default \"\" (--set node=w).",
                 "host = 10.0.0.2, default 127.0.0.1 (--set host=10.0.0.2).",

@@ -90,7 +90,7 @@ public class ReferenceDefaultsSpecs
         Assert.Equal(
             new SecuritySettings { Secret = null, OperatorSecret = null, ViewerSecret = null, AnonymousView = true, Insecure = false },
             _settings.Security with { AllowedOrigins = [] });
-        Assert.Equal("null", Assert.Single(_settings.Security.AllowedOrigins));
+        Assert.Empty(_settings.Security.AllowedOrigins);
         Assert.Equal(
             new CompatSettings
             {

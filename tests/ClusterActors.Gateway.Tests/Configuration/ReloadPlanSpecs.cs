@@ -7,7 +7,7 @@ namespace ClusterActors.Gateway.Tests.Configuration;
 
 public sealed class ReloadPlanSpecs : IDisposable
 {
-    private const string Provider = "tokens.keys=\"https://id.example/keys\"";
+    private const string Provider = "tokens={ keys = \"https://id.example/keys\", issuer = id, audience = shop }";
 
     private readonly TemporaryFiles _files = new();
 
@@ -34,7 +34,8 @@ public sealed class ReloadPlanSpecs : IDisposable
         var plan = ReloadPlan.Of(Load(Provider, Secret("secretFile", "the secret of the fleet")), Load("security.insecure=on"));
 
         Assert.Empty(plan.Applied);
-        Assert.Equal(["security.insecure", "security.secretFile", "tokens.keys"], plan.NeedRestart.Select(change => change.Key));
+        Assert.Equal(
+            ["security.insecure", "security.secretFile", "tokens.audience", "tokens.issuer", "tokens.keys"], plan.NeedRestart.Select(change => change.Key));
         Assert.True(plan.Next.Settings.Security.AsksForProof);
         Assert.NotEmpty(plan.Next.Settings.Tokens.Keys);
     }

@@ -74,6 +74,15 @@ public sealed class TlsSettingsSpecs : IDisposable
     }
 
     [Fact]
+    public void Client_certificates_cannot_be_required_on_a_port_without_TLS()
+    {
+        const string Problem = "clientCertificates = require: TLS is off because no certificate is set";
+
+        Assert.Contains($"tls.{Problem}", Mistake($$"""clientCertificates = require, clientAuthorities = "{{_authorities}}" """), StringComparison.Ordinal);
+        Assert.Contains($"tls.ports.1.{Problem}", Mistake("ports.1.clientCertificates = require"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_summary_names_the_certificate_and_the_ports_without_TLS()
     {
         var lines = ConfigurationSummary.Describe(Loading.Text($$"""clusterActors.tls { certificate = "{{_certificate}}", key = "{{_key}}", ports { 9090 = off } }""").Settings);

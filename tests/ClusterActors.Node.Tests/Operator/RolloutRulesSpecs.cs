@@ -59,7 +59,7 @@ public class RolloutRulesSpecs
         using var folder = new ScratchFolder();
         var secret = Path.Combine(folder.Path, "fleet.secret");
         await File.WriteAllTextAsync(secret, "0123456789abcdef0123456789abcdef");
-        await using var fleet = await TestFleet.StartAsync(workers: 1, $"security.secretFile={secret}");
+        await using var fleet = await TestFleet.StartAsync(workers: 1, $"security.secretFile={secret}", "security.anonymousView=on");
         var console = CapturedConsole.WithRealTime();
 
         Assert.Equal(1, await console.RunAsync("rollout", "--force", "--manager", $"127.0.0.1:{fleet.ManagerPort}", "--", "true", "{node}"));

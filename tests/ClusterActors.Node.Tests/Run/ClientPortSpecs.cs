@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Testing;
@@ -11,29 +12,29 @@ namespace ClusterActors.Node.Tests.Run;
 [Trait("Category", "Slow")]
 public class ClientPortSpecs
 {
-    private const string Warning = "can read, change and delete";
-
     private sealed class Greeter : IBusinessHandler
     {
         public void OnMessage(IClient client, in ClientMessage message) => client.Send("Hello");
     }
 
     [Fact]
-    public async Task A_worker_whose_data_is_open_to_the_network_warns_at_its_start()
+    public async Task A_worker_whose_data_would_be_open_to_the_network_does_not_start()
     {
-        await using var fleet = await TestFleet.StartAsync(workers: 1, "bind=any");
+        var refusal = await Assert.ThrowsAsync<ConfigurationException>(async () =>
+        {
+            await using var fleet = await TestFleet.StartAsync(workers: 1, "bind=any");
+        });
 
-        await Eventually.HoldsAsync(() => fleet.Log.Any(line => line.Contains(Warning, StringComparison.Ordinal)), "the log has the warning");
-        Assert.Contains("WARNING", Assert.Single(fleet.Log, line => line.Contains(Warning, StringComparison.Ordinal)), StringComparison.OrdinalIgnoreCase);
+        Assert.Contains("security.openData = on", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_handler_from_code_replaces_the_default_one_and_its_warning()
+    public async Task A_handler_from_code_replaces_the_default_one_and_needs_no_switch()
     {
         await using var worker = await TestWorker.StartAsync(new Greeter(), settings: "bind=any");
 
-        await Eventually.HoldsAsync(() => worker.Log.Any(line => line.Contains($"{worker.Port}", StringComparison.Ordinal)), "the log names the port");
-        Assert.DoesNotContain(worker.Log, line => line.Contains(Warning, StringComparison.Ordinal));
+        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        Assert.Contains(listeners, each => each.Port == worker.Port && !IPAddress.IsLoopback(each.Address));
     }
 
     [SkippableFact]

@@ -3,36 +3,43 @@ using ClusterActors.Protocol.Handshake;
 
 namespace ClusterActors.Protocol.Tests.Handshake;
 
-/// <summary>Which requests a foreign page may have sent straight to port 9090 of the machine that its browser runs on.</summary>
+/// <summary>What the headers of a request say about the page that has made it.</summary>
 public class PageOriginSpecs
 {
     [Theory]
-    [InlineData("https://evil.example", "127.0.0.1:9090", true)]
-    [InlineData("http://evil.example:9090", "localhost:9090", true)]
-    [InlineData("http://10.0.0.7", "[::1]:9090", true)]
-    [InlineData("http://localhost.evil.example", "127.0.0.1:9090", true)]
-    [InlineData("http://127.0.0.1.evil.example", "127.0.0.1:9090", true)]
-    [InlineData("https://evil.example", "0.0.0.0:9090", true)] // browsers reach this machine by it
-    [InlineData("https://evil.example", "localhost:8080", true)] // through a tunnel of ssh
-    [InlineData("http://evil.example", "evil.example:9090", true)] // a name that was made to point here
+    [InlineData("https://evil.example", "127.0.0.1:9090", false)]
+    [InlineData("http://10.0.0.7", "[::1]:9090", false)]
+    [InlineData("http://localhost.evil.example", "127.0.0.1:9090", false)]
+    [InlineData("http://127.0.0.1.evil.example", "127.0.0.1:9090", false)]
+    [InlineData("null", "127.0.0.1:9090", false)] // from the disk, or in a sandbox
+    [InlineData("http://localhost:3000", "chat.example.com", false)]
+    [InlineData("http://localhost:3000", "127.0.0.1:9090", true)]
+    [InlineData("https://LOCALHOST", "localhost:9090", true)]
+    [InlineData("http://[::1]:3000", "localhost:9090", true)]
+    [InlineData("http://app.localhost:3000", "localhost:9090", true)]
+    [InlineData("http://0.0.0.0:8000", "localhost:9090", true)] // as python -m http.server prints it
+    public void A_page_is_local_if_it_and_the_requested_host_are_on_the_browsers_machine(string origin, string host, bool isLocal) =>
+        Assert.Equal(isLocal, new PageOrigin(origin, host, IsForwarded: false).IsLocal);
+
+    [Theory]
+    [InlineData("HTTPS://a.example", true)]
+    [InlineData("http://a.example", true)]
+    [InlineData("null", true)]
+    [InlineData("capacitor://localhost", false)] // an application with a browser inside
+    [InlineData("chrome-extension://abcdef", false)]
+    [InlineData("file://", false)]
+    public void Only_the_origins_of_HTTP_and_the_opaque_one_can_belong_to_a_site(string origin, bool isOfSite) =>
+        Assert.Equal(isOfSite, new PageOrigin(origin, "127.0.0.1:9090", IsForwarded: false).IsOfSite);
+
+    [Theory]
+    [InlineData("http://evil.example", "evil.example:9090", true)]
     [InlineData("http://evil.example:9090", "evil.example.:9090", true)]
-    [InlineData("null", "127.0.0.1:9090", true)] // from the disk, or in a sandbox
-    [InlineData("http://localhost:3000", "127.0.0.1:9090", false)] // pages of this machine
-    [InlineData("http://127.0.0.1:9090", "127.0.0.1:9090", false)]
-    [InlineData("https://LOCALHOST", "localhost:9090", false)]
-    [InlineData("http://[::1]:3000", "localhost:9090", false)]
-    [InlineData("http://app.localhost:3000", "localhost:9090", false)]
-    [InlineData("http://0.0.0.0:8000", "localhost:9090", false)] // as python -m http.server prints it
-    [InlineData("https://chat.example.com", "chat.example.com", false)] // behind a proxy that passes on Host
-    [InlineData("https://www.example.com", "chat.example.com", false)]
-    [InlineData("https://chat.example.com:9090", "chat.example.com:9090", false)] // also on the same port: no such page may use ws:// there
-    [InlineData("http://chat.example.com", "chat.example.com", false)]
-    [InlineData("https://chat.example.com", "backend", false)] // nginx names its upstream
-    [InlineData("capacitor://localhost", "127.0.0.1:9090", false)] // an application with a browser inside
-    [InlineData("chrome-extension://abcdef", "127.0.0.1:9090", false)]
-    [InlineData("file://", "127.0.0.1:9090", false)]
-    public void A_foreign_page_is_detected_from_the_Origin_and_Host_headers(string origin, string host, bool isForeign) =>
-        Assert.Equal(isForeign, new PageOrigin(origin, host, IsForwarded: false).IsForeignOn(9090));
+    [InlineData("https://chat.example.com:9090", "chat.example.com:9090", false)] // no such page may use ws:// there
+    [InlineData("http://10.0.0.7", "10.0.0.7:9090", false)]
+    [InlineData("http://[fd00::7]", "[fd00::7]:9090", false)]
+    [InlineData("http://app.localhost", "app.localhost:9090", false)]
+    public void Only_an_unencrypted_page_of_a_DNS_name_may_be_rebound(string origin, string host, bool mayBeRebound) =>
+        Assert.Equal(mayBeRebound, new PageOrigin(origin, host, IsForwarded: false).MayBeRebound);
 
     [Theory]
     [InlineData("Connection: Upgrade", true)] // Chromium, Safari
@@ -43,13 +50,13 @@ public class PageOriginSpecs
     [InlineData("Connection: Upgrade\r\nForwarded: for=10.0.0.7", false)]
     [InlineData("Connection: Upgrade\r\nVia: 1.1 proxy", false)]
     [InlineData("Connection: Upgrade\r\nX-Forwarded: 1", true)]
-    public void A_request_forwarded_by_a_proxy_is_not_treated_as_a_foreign_page(string headers, bool isForeign)
+    public void A_request_forwarded_by_a_proxy_is_not_taken_for_DNS_rebinding(string headers, bool mayBeRebound)
     {
-        var request = "GET / HTTP/1.1\r\nHost: 127.0.0.1:9090\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
-            $"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nOrigin: https://chat.example.com\r\n{headers}\r\n\r\n";
+        var request = "GET / HTTP/1.1\r\nHost: chat.example.com\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n" +
+            $"Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nOrigin: http://chat.example.com\r\n{headers}\r\n\r\n";
 
         WebSocketUpgradeReader.TryRead(Encoding.ASCII.GetBytes(request), 1000, out var upgrade, out _, out _);
 
-        Assert.Equal(isForeign, upgrade!.Page!.IsForeignOn(9090));
+        Assert.Equal(mayBeRebound, upgrade!.Page!.MayBeRebound);
     }
 }

@@ -16,7 +16,7 @@ public sealed class ActivityAccessSpecs
     public async Task A_viewer_sees_that_a_room_fails_and_only_an_operator_sees_which_and_why()
     {
         await using var node = await WebNode.StartAsync(
-            files => [$"security.secretFile=\"{files.Write("secret", Secret)}\""],
+            files => [$"security.secretFile=\"{files.Write("secret", Secret)}\"", "security.anonymousView=on"],
             ["clustersSwitch=0", "fleetStore.partitions=1", "store.reserve=0", $"worker.handler=\"{typeof(CounterHandler).FullName}, ClusterActors.TestRooms\""]);
         using var scope = NodeContext.Of(node.System).Scopes!.CreateScope();
         var room = scope.ServiceProvider.GetRequiredService<IRooms>().Get<CounterRoom>("ann@example.com");

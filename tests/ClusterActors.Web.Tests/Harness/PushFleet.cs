@@ -38,7 +38,8 @@ public sealed class PushFleet : IAsyncLifetime
         }
 
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        while (await (await Manager.Client.GetAsync(new Uri("/api/v1/fleet", UriKind.Relative), limit.Token)).Content.ReadAsStringAsync(limit.Token) is var view
+        using var viewer = new HttpClient { BaseAddress = Manager.Client.BaseAddress, DefaultRequestHeaders = { Authorization = new("Bearer", ViewerSecret) } };
+        while (await (await viewer.GetAsync(new Uri("/api/v1/fleet", UriKind.Relative), limit.Token)).Content.ReadAsStringAsync(limit.Token) is var view
             && !(view.Contains("\"w-1\"", StringComparison.Ordinal) && view.Contains("\"w-2\"", StringComparison.Ordinal) && view.Contains("\"authority\"", StringComparison.Ordinal)))
             await Task.Delay(20, limit.Token);
 

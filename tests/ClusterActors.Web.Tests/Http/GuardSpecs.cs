@@ -46,7 +46,7 @@ public sealed class GuardSpecs
     public async Task A_secret_authenticates_as_a_bearer_token_or_through_a_session_cookie()
     {
         using var browser = new SocketsHttpHandler();
-        await using var node = await WebNode.StartAsync(WithSecret, ["security.anonymousView=off"], browser);
+        await using var node = await WebNode.StartAsync(WithSecret, [], browser);
 
         Assert.Equal("""{"signedIn":false,"maySee":false,"maySteer":false}""", await node.Client.GetStringAsync(new Uri("/api/v1/session", UriKind.Relative)));
         using (var refused = await node.SendAsync("GET", "/api/v1/fleet"))

@@ -37,7 +37,7 @@ public sealed partial class MetricsEndpointsSpecs
     public async Task A_scrape_needs_a_secret_when_anonymous_view_is_off()
     {
         await using var node = await WebNode.StartAsync(
-            files => [$"security.secretFile=\"{files.Write("secret", Secret + "\n")}\""], ["security.anonymousView=off"]);
+            files => [$"security.secretFile=\"{files.Write("secret", Secret + "\n")}\""], []);
 
         using var refused = await node.SendAsync("GET", "/metrics");
         Assert.Equal(HttpStatusCode.Unauthorized, refused.StatusCode);

@@ -19,7 +19,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
             using var guard = new Guard();
 
             // The workers that the tests play report once, and are late after three intervals.
-            Node = await TestNode.StartManagerAsync($"{guard.Settings}\nreport.interval = 20s");
+            Node = await TestNode.StartManagerAsync($"{guard.ViewableSettings}\nreport.interval = 20s");
         }
 
         public async Task DisposeAsync() => await Node.DisposeAsync();
@@ -28,18 +28,28 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
     private int Port => guarded.Node.ClusterPort;
 
     [Fact]
-    public async Task An_unauthenticated_client_may_request_a_worker_and_view_the_fleet()
+    public async Task By_default_an_unauthenticated_client_may_request_a_worker_but_only_a_viewer_may_view_the_fleet()
     {
-        using var client = await FramePeer.OpenAsync(Port);
+        using var guard = new Guard();
+        await using var manager = await TestNode.StartManagerAsync(guard.Settings);
+        using var client = await FramePeer.OpenAsync(manager.ClusterPort);
+        using var browser = await FramePeer.OpenAsync(manager.BusinessPort);
 
         Assert.Equal("no-capacity", (await client.AskAsync("action=0"))["code"]);
-        Assert.Equal("1000", (await client.AskAsync("action=9"))["action"]);
+        Assert.Equal("not-authorized", (await client.AskAsync("action=9"))["code"]);
+        Assert.Equal("not-authorized", (await client.AskAsync("action=0&explain=1"))["code"]);
+        Assert.Equal("not-authorized", (await browser.AskAsync("action=9"))["code"]);
+
+        var (viewer, _) = await Guard.ProveAsync(manager.ClusterPort, AccessScope.Viewer);
+        using (viewer)
+            Assert.Equal("1000", (await viewer.AskAsync("action=9"))["action"]);
     }
 
     [Fact]
-    public async Task Fleet_events_require_viewer_access()
+    public async Task With_anonymousView_on_anyone_may_view_the_fleet_but_only_a_viewer_its_events()
     {
         using var client = await FramePeer.OpenAsync(Port);
+        Assert.Equal("1000", (await client.AskAsync("action=9"))["action"]);
         Assert.Equal("not-authorized", (await client.AskAsync("action=9&events=5"))["code"]);
 
         var (viewer, _) = await Guard.ProveAsync(Port, AccessScope.Viewer);
@@ -182,24 +192,6 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
         var overheard = AccessProof.OfDialer(Guard.SecretOf(AccessScope.Operator), AccessScope.Operator, Wire.Key, AccessProof.CreateNonce(), "w-1");
 
         Assert.Equal("not-authorized", (await link.AskAsync(Guard.ProofOf(AccessScope.Operator, overheard)))["code"]);
-    }
-
-    [Fact]
-    public async Task With_anonymousView_off_viewing_the_fleet_requires_viewer_access()
-    {
-        using var guard = new Guard();
-        await using var manager = await TestNode.StartManagerAsync($"{guard.Settings}\nsecurity.anonymousView = off");
-        using var client = await FramePeer.OpenAsync(manager.ClusterPort);
-        using var browser = await FramePeer.OpenAsync(manager.BusinessPort);
-        var (viewer, _) = await Guard.ProveAsync(manager.ClusterPort, AccessScope.Viewer);
-        using (viewer)
-        {
-            Assert.Equal("not-authorized", (await client.AskAsync("action=9"))["code"]);
-            Assert.Equal("not-authorized", (await client.AskAsync("action=0&explain=1"))["code"]);
-            Assert.Equal("not-authorized", (await browser.AskAsync("action=9"))["code"]);
-            Assert.Equal("no-capacity", (await client.AskAsync("action=0"))["code"]);
-            Assert.Equal("1000", (await viewer.AskAsync("action=9"))["action"]);
-        }
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public sealed class InterruptedTlsSpecs : IDisposable
     [Fact]
     public async Task A_stopping_manager_sends_no_plain_text_to_a_peer_that_has_not_begun_TLS_yet()
     {
-        await using var manager = await TestNode.StartManagerAsync($"{_guard.Settings}\nconnection.handshakeTimeout = 60s");
+        await using var manager = await TestNode.StartManagerAsync($"{_guard.ViewableSettings}\nconnection.handshakeTimeout = 60s");
         using var silent = await FramePeer.ConnectAsync(manager.ClusterPort);
 
         // The round trip of a later connection shows that the first has been accepted.

@@ -21,7 +21,7 @@ public sealed class ProofSpecs : IDisposable
     [Fact]
     public async Task A_worker_reports_to_a_manager_with_the_same_secret()
     {
-        await using var manager = await TestNode.StartManagerAsync(_guard.Settings);
+        await using var manager = await TestNode.StartManagerAsync(_guard.ViewableSettings);
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], $"{_guard.Settings}\nnode = w-1");
 
         await Fleet.ShowsAsync(manager.ClusterPort, "w-1", "up");
@@ -31,7 +31,8 @@ public sealed class ProofSpecs : IDisposable
     public async Task A_worker_does_not_report_to_a_manager_with_another_secret()
     {
         using var files = new TemporaryFiles();
-        await using var manager = await TestNode.StartManagerAsync($"security.secretFile = \"{files.Write("fleet.secret", "another secret than that")}\"");
+        await using var manager = await TestNode.StartManagerAsync(
+            $"security {{ secretFile = \"{files.Write("fleet.secret", "another secret than that")}\", anonymousView = on }}");
         await using var worker = await TestNode.StartWorkerAsync([manager.ClusterPort], $"{_guard.Settings}\nnode = w-1");
 
         await worker.HasLoggedAsync("it does not know the secret of this server");

@@ -8,6 +8,9 @@ namespace ClusterActors.Actors.Tests.Gateway.Tokens;
 /// <summary>Keys that change while the node runs, in a file or at an identity provider.</summary>
 public sealed class KeyRotationSpecs : IDisposable
 {
+    private const string Checks = "issuer = ours, audience = shop";
+    private const string Claims = "\"iss\":\"ours\",\"aud\":\"shop\"";
+
     private readonly TemporaryFiles _files = new();
     private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly TokenIssuer _old = new("old");
@@ -33,14 +36,14 @@ public sealed class KeyRotationSpecs : IDisposable
         Directory.CreateSymbolicLink(data, "first");
         File.CreateSymbolicLink(link, "..data/keys.pem");
         await using var node = await StartAsync(link);
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
 
         Directory.Delete(data);
         Directory.CreateSymbolicLink(data, "second");
         await PollUntilLoggedAsync(node, "Loaded 1 token keys");
 
-        Assert.Equal(401, await StatusAsync(node, _old.Token()));
-        Assert.Equal(101, await StatusAsync(node, _new.Token()));
+        Assert.Equal(401, await StatusAsync(node, _old.Token(Claims)));
+        Assert.Equal(101, await StatusAsync(node, _new.Token(Claims)));
     }
 
     [Fact]
@@ -51,8 +54,8 @@ public sealed class KeyRotationSpecs : IDisposable
         _files.Write("keys.pem", "\n" + _new.Pem[..60]);
         await PollUntilLoggedAsync(node, "the previous keys stay in use: line 2: the PUBLIC KEY has no line -----END PUBLIC KEY-----");
 
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
-        Assert.Equal(401, await StatusAsync(node, _new.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
+        Assert.Equal(401, await StatusAsync(node, _new.Token(Claims)));
     }
 
     [Theory]
@@ -76,7 +79,7 @@ public sealed class KeyRotationSpecs : IDisposable
     public async Task Unknown_key_ids_cause_one_fetch_per_pause()
     {
         await using var node = await StartAsync(_provider.KeysUrl);
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
 
         for (var round = 0; round < 3; round++)
             Assert.All(await Task.WhenAll(UnknownKeys(node)), status => Assert.Equal(401, status));
@@ -89,15 +92,15 @@ public sealed class KeyRotationSpecs : IDisposable
     [Trait("Category", "Soak")]
     public async Task A_withdrawn_key_stops_working_after_the_refresh_interval()
     {
-        await using var node = await TestNode.StartAsync($"clustersSwitch = 0, tokens.keys = \"{_provider.KeysUrl}\"");
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        await using var node = await TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{_provider.KeysUrl}\", {Checks} }}");
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         _provider.Keys = KeySet(_new.WebKey, _new.WebKey);
 
         await Task.Delay(node.Settings.Tokens.RefreshInterval);
         await node.HasLoggedAsync("Loaded 2 token keys");
 
         Assert.Equal(2, _provider.KeyRequests);
-        Assert.Equal(401, await StatusAsync(node, _old.Token()));
+        Assert.Equal(401, await StatusAsync(node, _old.Token(Claims)));
     }
 
     [Fact]
@@ -115,7 +118,7 @@ public sealed class KeyRotationSpecs : IDisposable
         _time.Advance(TokenKeyActor.PollInterval);
         await node.HasLoggedAsync("Loaded 1 token keys");
         Assert.False(node.System.IsImpaired("token keys"));
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         Assert.DoesNotContain(node.Log, line => line.Contains("hidden", StringComparison.Ordinal));
     }
 
@@ -126,12 +129,12 @@ public sealed class KeyRotationSpecs : IDisposable
     public async Task A_failed_refresh_keeps_the_previous_keys_and_asks_other_clients_to_retry(int status, string body, string cause)
     {
         await using var node = await StartAsync(_provider.KeysUrl);
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
 
         (_provider.Status, _provider.Keys) = (status, body);
 
-        Assert.Equal(503, await StatusAsync(node, _new.Token()));
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(503, await StatusAsync(node, _new.Token(Claims)));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         await node.HasLoggedAsync(cause);
     }
 
@@ -139,13 +142,13 @@ public sealed class KeyRotationSpecs : IDisposable
     public async Task A_provider_that_hangs_delays_only_clients_with_unknown_keys()
     {
         await using var node = await StartAsync(_provider.KeysUrl);
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         _provider.Delay = new TaskCompletionSource().Task;
 
-        var waiting = StatusAsync(node, _new.Token());
+        var waiting = StatusAsync(node, _new.Token(Claims));
         await Eventually.EqualsAsync(2, () => _provider.KeyRequests, "requests for keys");
 
-        Assert.Equal(101, await StatusAsync(node, _old.Token()));
+        Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         Assert.False(waiting.IsCompleted);
         _time.Advance(ProviderKeySource.FetchTimeout);
         await node.HasLoggedAsync("the provider did not reply within 8s");
@@ -161,13 +164,13 @@ public sealed class KeyRotationSpecs : IDisposable
     {
         _provider.Discovery = document.Replace("KEYS", _provider.KeysUrl, StringComparison.Ordinal);
 
-        await using var node = await StartAsync(_provider.DiscoveryUrl, "issuer = ours, audience = shop");
+        await using var node = await StartAsync(_provider.DiscoveryUrl);
 
         await node.HasLoggedAsync(cause);
     }
 
     private IEnumerable<Task<int>> UnknownKeys(TestNode node) =>
-        Enumerable.Range(0, 10).Select(number => StatusAsync(node, _new.Token(header: $"\"kid\":\"unknown-{number}\"")));
+        Enumerable.Range(0, 10).Select(number => StatusAsync(node, _new.Token(Claims, header: $"\"kid\":\"unknown-{number}\"")));
 
     private Task PollUntilLoggedAsync(TestNode node, string text) => Eventually.HoldsAsync(
         () =>
@@ -177,6 +180,6 @@ public sealed class KeyRotationSpecs : IDisposable
         },
         $"a log line with: {text}");
 
-    private Task<TestNode> StartAsync(string keys, string more = "") =>
+    private Task<TestNode> StartAsync(string keys, string more = Checks) =>
         TestNode.StartAsync($"clustersSwitch = 0, connection.handshakeTimeout = 5m, tokens {{ keys = \"{keys}\", {more} }}", time: _time);
 }

@@ -36,7 +36,9 @@ public sealed class ChaosSpecs(ITestOutputHelper output)
         await using var network = await IsolatedNetwork.CreateAsync(Nodes);
         using var files = new TemporaryFiles();
         var secret = files.Write("fleet.secret", "the secret of these nodes");
-        await using var fleet = new StoreFleet(output, network, $"security.secretFile={secret}", "links.timeout=2s", "akkaMember=off", "http.enabled=off");
+        await using var fleet = new StoreFleet(
+            output, network, $"security.secretFile={secret}", "security.openData=on", "security.anonymousView=on",
+            "links.timeout=2s", "akkaMember=off", "http.enabled=off");
         var nodes = Enumerable.Range(1, Nodes).Select(number => fleet.Add($"node-{number}", NodeRole.Both)).ToList();
         fleet.Step($"{SeedVariable}={seed}");
         await Task.WhenAll(nodes.Select(node => fleet.ServeAsync(node, asksReadyz: false)));

@@ -158,7 +158,7 @@ public sealed class IncidentSpecs(ITestOutputHelper output)
         // The cuts depend on which node is the leader, so a short stall must not elect another one.
         var lease = voters == 1 ? Timing.Short : Timing.Patient;
         await using var fleet = StoreFleet.OfWorkers(
-            output, workers: 3, voters, network, lease, "security.insecure=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
+            output, workers: 3, voters, network, lease, "security.insecure=on", "security.openData=on", "links.timeout=2s", "connection.handshakeTimeout=2s");
         await fleet.StartWholeAsync();
         var name = (await fleet.IsWholeAsync()).Leader;
         var leader = fleet.Members.Index().Single(node => node.Item.Node == name).Index;

@@ -40,7 +40,7 @@ fleet_end() {
 }
 
 fleet_view() { # FILTER : prints what jq selects from the data view; fails if that is false or null
-  nice curl -sf --noproxy '*' -m 20 "http://127.0.0.1:$fleet_http/api/v1/data" | nice jq -er "$1"
+  nice curl -sf --noproxy '*' -m 20 -H "Authorization: Bearer $(<"$secret")" "http://127.0.0.1:$fleet_http/api/v1/data" | nice jq -er "$1"
 }
 
 until_balanced() { # WORKERS : all replicas are in sync, nothing moves, and so many workers have equal shares of the primaries
