@@ -16,8 +16,8 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
     {
         public void PostConfigure(string? name, TOptions options)
         {
-            if (options is HubOptions hubs)
-                AddWitness(hubs, services, keepsReason: false);
+            if (options is HubOptions hubs && services.GetServices<RoomClass>().Any())
+                hubs.AddFilter(new RewordedFailure.Witness());
         }
     }
 
@@ -26,9 +26,6 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
     {
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HubOptions>, HubFilters>());
         services.AddScoped<RewordedFailure>().AddSingleton(typeof(IPostConfigureOptions<>), typeof(Innermost<>));
-
-        // The filters that are registered by now saw no refusals before version 0.12, so they may take one for an unexpected error.
-        services.AddOptions<HubOptions>().Configure<IServiceProvider>((hubs, provider) => AddWitness(hubs, provider, keepsReason: true));
     }
 
     public void Configure(HubOptions options)
@@ -39,11 +36,5 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         if (hasRooms)
             options.AddFilter(new RoomRefusals());
         options.AddFilter(new HubMeasurement());
-    }
-
-    private static void AddWitness(HubOptions options, IServiceProvider services, bool keepsReason)
-    {
-        if (services.GetServices<RoomClass>().Any())
-            options.AddFilter(new RewordedFailure.Witness(keepsReason));
     }
 }

@@ -9,8 +9,7 @@ namespace ClusterActors.SignalR;
 internal sealed class RewordedFailure
 {
     /// <summary>Notes the exceptions that pass it, and changes nothing.</summary>
-    /// <param name="keepsReason">Whether a refusal that has come this far keeps its reason too.</param>
-    public sealed class Witness(bool keepsReason) : IHubFilter
+    public sealed class Witness : IHubFilter
     {
         public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
         {
@@ -33,33 +32,17 @@ internal sealed class RewordedFailure
             }
             catch (Exception failure) when (failure is not HubException)
             {
-                var noted = Of(call);
-                (noted._cause, noted._keepsReason) = (ClientRefusal.Of(failure) ?? failure as RoomException, keepsReason);
+                Of(call)._cause = ClientRefusal.Of(failure) ?? failure as RoomException;
                 throw;
             }
         }
     }
 
     private RoomException? _cause;
-    private bool _keepsReason;
 
     /// <summary>Returns the room's exception that a failure is, or that a filter has turned into it; otherwise null.</summary>
     public static RoomException? CauseOf(HubInvocationContext call, Exception failure) =>
         failure as RoomException ?? (Of(call)._cause is { } cause && (failure is HubException || failure.InnerException == cause) ? cause : null);
-
-    /// <summary>Returns the refusal that the client gets instead of a failure; otherwise null.</summary>
-    public static RoomException? RefusalOf(HubInvocationContext call, Exception failure)
-    {
-        if (ClientRefusal.Of(failure) is { } refusal)
-            return refusal;
-        if (CauseOf(call, failure) is not { Error: RoomError.Refused } cause || !Of(call)._keepsReason)
-            return null;
-
-        // A filter that quotes the reason or the code has written its text for this refusal, and not for unexpected errors.
-        var isQuoted = failure.Message.Contains(cause.Message, StringComparison.Ordinal)
-            || (cause.Code is { } code && failure.Message.Contains(code, StringComparison.Ordinal));
-        return failure is HubException && isQuoted ? null : cause;
-    }
 
     private static RewordedFailure Of(HubInvocationContext call) => call.ServiceProvider.GetRequiredService<RewordedFailure>();
 }

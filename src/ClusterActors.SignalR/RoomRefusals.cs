@@ -52,7 +52,7 @@ internal sealed class RoomRefusals : IHubFilter
         {
             return await next(call).ConfigureAwait(false);
         }
-        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
         {
             return RoomProtocol.IsInUse ? new Refusal(ClientRefusal.TextOf(refusal)) : throw new HubException(ClientRefusal.TextOf(refusal), failure);
         }
@@ -66,7 +66,7 @@ internal sealed class RoomRefusals : IHubFilter
             CommandUsers.Check(key, call.Context.UserIdentifier);
             return await next(call).ConfigureAwait(false);
         }
-        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
         {
             return RoomProtocol.IsInUse
                 ? new Refusal(CommandReplies.Refusal(refusal.Message, refusal.Code, calls.ProvesNoEffect(refusal)))
@@ -97,7 +97,7 @@ internal sealed class RoomRefusals : IHubFilter
             (result as IRoomStream)?.ResumeInline();
             return stream is null || result is null ? result : wrap(stream, result);
         }
-        catch (Exception failure) when (RewordedFailure.RefusalOf(call, failure) is { } refusal)
+        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
         {
             if (stream is null)
                 throw new HubException(ClientRefusal.TextOf(refusal), failure);
