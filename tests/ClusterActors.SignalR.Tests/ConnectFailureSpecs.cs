@@ -114,7 +114,10 @@ public class ConnectFailureSpecs
     [InlineData("all,user,all,refuse", "user")]
     [InlineData("user,all,user,fail", "user,user")]
     [InlineData("all,user,disconnect", "user")]
-    [InlineData("user,all,user,caller,refuse", "user,all,user,caller")]
+    [InlineData("user,all,user,caller,refuse", "user,user,caller")]
+    [InlineData("all,caller,all,fail", "caller")]
+    [InlineData("all,caller,abort", "caller")]
+    [InlineData("all,user,caller,abort", "user,caller")]
     public async Task On_Kestrel_a_rejection_drops_only_held_broadcasts_and_no_message_overtakes_another(string steps, string expected)
     {
         using var begin = new SemaphoreSlim(0);
@@ -139,6 +142,22 @@ public class ConnectFailureSpecs
                 received.Add(target.GetString());
             return !received.Contains("all") || watch.Elapsed < TimeSpan.FromSeconds(0.9);
         }
+    }
+
+    [Fact]
+    public async Task On_Kestrel_an_accepted_client_gets_the_messages_of_its_connect_in_order()
+    {
+        string[] steps = ["caller", "all", "caller", "user", "all", "caller"];
+        using var begin = new SemaphoreSlim(1);
+        await using var app = await new Deployment<ScriptedHub>(Hosting.Kestrel)
+        {
+            Before = services => services.AddSingleton(begin).AddSingleton<IUserIdProvider>(new OneUser()),
+        }.StartAsync();
+
+        using var client = await RawHubClient.ConnectAsync($"{app.FirstHub}?steps={string.Join(',', steps)}");
+
+        foreach (var step in steps)
+            Assert.Equal(step, (await client.ReceiveAsync()).GetProperty("target").GetString());
     }
 
     private async Task CheckAsync(IHost host, string url, HubHost setup)

@@ -25,16 +25,19 @@ internal sealed class ConnectFailures : IHubFilter
 
     public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
     {
+        var session = IHubSession.Find(context.Context.Features);
         try
         {
+            session?.Attach(context.Hub);
             await next(context).ConfigureAwait(false);
-            IHubSession.Find(context.Context.Features)?.Accept();
+            session?.Accept();
         }
         catch (Exception failure)
         {
             var refusal = ClientRefusal.Of(failure);
-            if (IHubSession.Find(context.Context.Features) is not { Connection: { ConnectionAborted.IsCancellationRequested: false } connection } session)
+            if (session is not { Connection: { ConnectionAborted.IsCancellationRequested: false } connection })
             {
+                session?.Leave();
                 if (refusal is null)
                     throw;
                 throw new HubException(ClientRefusal.TextOf(refusal), failure);

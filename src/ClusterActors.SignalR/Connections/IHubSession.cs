@@ -37,6 +37,11 @@ internal interface IHubSession : IUserOfClient
     Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation) =>
         connection.WriteAsync(message, cancellation).AsTask();
 
+    /// <summary>Notes that a hub's <see cref="Hub.OnConnectedAsync"/> begins. Call <see cref="Accept"/> or <see cref="Leave"/> when it ends.</summary>
+    void Attach(Hub hub)
+    {
+    }
+
     /// <summary>Notes that the hub's <see cref="Hub.OnConnectedAsync"/> has succeeded.</summary>
     void Accept()
     {

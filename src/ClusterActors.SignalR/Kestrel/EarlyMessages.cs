@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Worker;
+using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.Kestrel;
 
@@ -6,7 +7,7 @@ namespace ClusterActors.SignalR.Kestrel;
 /// <remarks>
 /// A rejected client may reconnect again and again, and would otherwise get the broadcasts of each attempt. Some hubs stay in
 /// <c>OnConnectedAsync</c> for as long as their client is connected, so the wait is limited. A message for the connection or its user
-/// waits only if it would overtake a broadcast.
+/// waits only if it would overtake a broadcast, and it is written even if the hub rejects the connection.
 /// </remarks>
 /// <param name="write">Starts to write a message. It must not block or throw.</param>
 internal sealed class EarlyMessages(Action<ExchangeMessage> write)
@@ -18,14 +19,37 @@ internal sealed class EarlyMessages(Action<ExchangeMessage> write)
     private readonly Lock _lock = new();
     private List<(ExchangeMessage Message, bool IsBroadcast)>? _held = [];
     private int _bytes;
+    private bool _isRejected;
+    private Hub? _hub;
+
+    /// <summary>Whether a message for the connection would have to wait.</summary>
+    public bool IsHolding
+    {
+        get
+        {
+            lock (_lock)
+                return _held is [_, ..];
+        }
+    }
+
+    /// <summary>Notes the hub whose <c>OnConnectedAsync</c> runs. It is forgotten at <see cref="Release"/> or <see cref="Reject"/>.</summary>
+    public void Attach(Hub hub)
+    {
+        lock (_lock)
+            _hub = hub;
+    }
 
     /// <summary>Takes a message, unless it can be written now.</summary>
     public bool TryHold(ExchangeMessage message, bool isBroadcast)
     {
         lock (_lock)
         {
+            if (_isRejected)
+                return isBroadcast;
             if (_held is null || (_held.Count == 0 && !isBroadcast))
                 return false;
+            if (!isBroadcast && _hub is { Context: not AbortObserver })
+                _hub.Context = new AbortObserver(_hub.Context, Reject);
             _held.Add((message, isBroadcast));
             _bytes += message.Payload.Length;
             if (_bytes > MaxBytes)
@@ -42,18 +66,18 @@ internal sealed class EarlyMessages(Action<ExchangeMessage> write)
         lock (_lock)
         {
             var held = _held;
-            _held = null;
+            (_held, _hub) = (null, null);
             held?.ForEach(each => write(each.Message));
         }
     }
 
-    /// <summary>Drops the held broadcasts of a connection that is about to close, and writes its other messages.</summary>
+    /// <summary>Drops the held and all later broadcasts of a connection that is about to close, and writes its other messages.</summary>
     public void Reject()
     {
         lock (_lock)
         {
             var addressed = _held?.FindAll(each => !each.IsBroadcast);
-            _held?.Clear();
+            (_held, _hub, _isRejected) = (null, null, true);
             addressed?.ForEach(each => write(each.Message));
         }
     }

@@ -70,18 +70,19 @@ internal sealed class KestrelSession : HostedClient, IHubSession
 
     public Task WriteAsync(HubConnectionContext connection, HubMessage message, CancellationToken cancellation)
     {
-        // This message must not overtake those that are held.
-        Accept();
-        if (!MustDivert)
+        if (!MustDivert && _early is not { IsHolding: true })
             return connection.WriteAsync(message, cancellation).AsTask();
 
         // The caller may change the arguments once this method has returned.
         var serialized = new SerializedHubMessage(message);
-        serialized.GetSerializedMessage(connection.Protocol);
+        var bytes = new ExchangeMessage(HubEncoder.KindOf(connection.Protocol.TransferFormat), serialized.GetSerializedMessage(connection.Protocol));
         var write = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Divert(() => write.SetResult(connection.WriteAsync(serialized, cancellation).AsTask()));
+        Divert(() => write.SetResult(
+            _early?.TryHold(bytes, isBroadcast: false) == true ? Task.CompletedTask : connection.WriteAsync(serialized, cancellation).AsTask()));
         return write.Task.Unwrap();
     }
+
+    public void Attach(Hub hub) => _early?.Attach(hub);
 
     public void Accept()
     {
