@@ -42,19 +42,22 @@ internal static class DashboardEndpoints
         // The authorization middleware builds all endpoints when the application starts.
         ((IEndpointConventionBuilder)group).Finally(endpoint =>
         {
-            if (!mayBeOpen && IsOpen(endpoint.Metadata))
+            if (!mayBeOpen && (IsOpen(endpoint.Metadata) || !endpoint.Metadata.Any(IsRuleForOperators)))
                 throw OpenDashboard(prefix);
         });
         return group;
     }
 
-    // A fallback policy does not count. It usually admits every signed-in user.
+    // Neither the default policy nor the fallback policy counts. Both admit the application's ordinary users.
+    private static bool IsRuleForOperators(object item) => item is AuthorizationPolicy or IAuthorizationRequirementData
+        || (item is IAuthorizeData data && !(string.IsNullOrWhiteSpace(data.Policy) && string.IsNullOrWhiteSpace(data.Roles)));
+
     private static bool IsOpen(IEnumerable<object> metadata) =>
         metadata.Any(item => item is IAllowAnonymous) || !metadata.Any(item => item is IAuthorizeData or AuthorizationPolicy or IAuthorizationRequirementData);
 
     private static StartupException OpenDashboard(string prefix) => new(
-        $"The dashboard at {prefix} would let anyone command the fleet, which only the environment Development allows. Add a policy for operators with "
-        + $"AddAuthorization, and write app.MapClusterActorsDashboard(\"{prefix}\").RequireAuthorization(\"policy\") without AllowAnonymous.");
+        $"The dashboard at {prefix} would let any user command the fleet, which only the environment Development allows. Add a policy for operators with "
+        + $"AddAuthorization, and name it: app.MapClusterActorsDashboard(\"{prefix}\").RequireAuthorization(\"operators\"), without AllowAnonymous.");
 
     private static async Task ServeAsync(HttpContext context, int ownSegments, RequestDelegate routes)
     {

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using ClusterActors.Actors;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Tests.Harness;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -92,6 +93,8 @@ public sealed class DashboardSpecs
     [InlineData("no policy")]
     [InlineData("only a fallback policy")]
     [InlineData("anonymous")]
+    [InlineData("any user")]
+    [InlineData("any user of one scheme")]
     public async Task An_open_dashboard_fails_the_start_outside_Development(string kind)
     {
         await using var app = new WebApp(services =>
@@ -105,7 +108,11 @@ public sealed class DashboardSpecs
         {
             var dashboard = app.App.MapClusterActorsDashboard("/fleet");
             if (kind == "anonymous")
-                dashboard.RequireAuthorization().AllowAnonymous();
+                dashboard.RequireAuthorization("admins").AllowAnonymous();
+            else if (kind == "any user")
+                dashboard.RequireAuthorization();
+            else if (kind == "any user of one scheme")
+                dashboard.RequireAuthorization(new AuthorizeAttribute { AuthenticationSchemes = "Bearer" });
             return app.StartAsync();
         });
 
@@ -116,7 +123,7 @@ public sealed class DashboardSpecs
     public async Task The_authorization_of_an_outer_group_protects_the_dashboard()
     {
         await using var app = new WebApp(WebApp.AddLogin);
-        app.App.MapGroup("/admin").RequireAuthorization("admins").MapClusterActorsDashboard("/fleet");
+        app.App.MapGroup("/admin").RequireAuthorization("admins").MapClusterActorsDashboard("/fleet").RequireAuthorization();
         await app.StartAsync();
 
         Assert.Equal(HttpStatusCode.Unauthorized, (await app.Client.GetAsync("/admin/fleet/api/v1/fleet")).StatusCode);
