@@ -82,6 +82,13 @@ public static class FleetStoreExtensions
         this IFleetStore store, string prefix = "", CancellationToken cancellation = default) =>
         store.ListAsync(prefix, after: "", cancellation);
 
+    /// <summary>Returns a view that also has the rooms below <c>$rooms/</c>, and the cache and the Data Protection keys below <c>$aspnet/</c>.</summary>
+    /// <remarks>
+    /// It is meant for an export. Do not write these keys, and never pass it a client's key or prefix. Your own implementation or wrapper of
+    /// <see cref="IFleetStore"/> is returned as it is.
+    /// </remarks>
+    public static IFleetStore WithReservedKeys(this IFleetStore store) => (store as IHasReservedKeys)?.WithReservedKeys() ?? store;
+
     /// <summary>
     /// Reads a JSON value, changes it and writes it back. If another write came first, it starts again, so no update is lost.
     /// </summary>

@@ -11,6 +11,9 @@ namespace ClusterActors;
 /// Inject it into a handler or any other service. All members are thread-safe. While a key's partition is moving or failing
 /// over, calls wait for it, for at most <c>fleetStore.timeout</c>. They then throw <see cref="FleetStoreException"/>. An
 /// invalid key, value or lifetime throws <see cref="ArgumentException"/>. A cancelled write may still take effect.
+/// <para>
+/// Keys that begin with <c>$rooms/</c> or <c>$aspnet/</c> are reserved. Such a key or prefix is invalid, and lists and watches leave them out.
+/// </para>
 /// </remarks>
 public interface IFleetStore
 {
@@ -73,6 +76,13 @@ public interface IFleetStore
     /// <param name="prefix">The key prefix; empty for all keys.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     IAsyncEnumerable<StoreChange> WatchAsync(string prefix, CancellationToken cancellation = default);
+}
+
+/// <summary>A fleet store that hides its reserved keys.</summary>
+internal interface IHasReservedKeys
+{
+    /// <inheritdoc cref="FleetStoreExtensions.WithReservedKeys"/>
+    IFleetStore WithReservedKeys();
 }
 
 /// <summary>An item of <see cref="IFleetStore.WatchAsync"/>.</summary>

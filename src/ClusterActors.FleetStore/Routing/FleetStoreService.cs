@@ -11,11 +11,12 @@ namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
 /// <remarks>The way of a write is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
-internal sealed class FleetStoreService(StoreRouter router, bool failsFast = false, ReserveUse reserve = ReserveUse.None, bool borrows = false)
-    : IFleetStore, IHasReserve, IBorrowsValues
+internal sealed class FleetStoreService(
+    StoreRouter router, bool hasReservedKeys = false, bool failsFast = false, ReserveUse reserve = ReserveUse.None, bool borrows = false)
+    : IFleetStore, IHasReservedKeys, IHasReserve, IBorrowsValues
 {
     /// <summary>Queues the changes of one watch. When the reader falls too far behind, a reset replaces what does not fit.</summary>
-    private sealed class Watcher(StoreRouter router) : IStoreWatcher
+    private sealed class Watcher(StoreRouter router, bool hasReservedKeys) : IStoreWatcher
     {
         private const int MaxChanges = 10_000;
         private const long MaxBytes = 16 << 20;
@@ -31,6 +32,9 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
 
         public void Changed(byte[] name, StoreResponse change)
         {
+            if (!hasReservedKeys && ReservedKeys.Contains(change.Key.Span))
+                return;
+
             // The reader has yet to take the reset, and reads the current entries after that.
             if (_isResetQueued)
                 return;
@@ -75,9 +79,11 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
     /// <summary>Returns a view whose calls do not wait for the end of a database's outage, for callers that block a thread.</summary>
     public static IFleetStore FailingFast(IFleetStore store) => store is FleetStoreService own ? own.FailingFast() : store;
 
-    public IFleetStore Using(ReserveUse use) => new FleetStoreService(router, failsFast, use, borrows);
+    public IFleetStore WithReservedKeys() => new FleetStoreService(router, hasReservedKeys: true, failsFast, reserve, borrows);
 
-    public IFleetStore Borrowing() => new FleetStoreService(router, failsFast, reserve, borrows: true);
+    public IFleetStore Using(ReserveUse use) => new FleetStoreService(router, hasReservedKeys, failsFast, use, borrows);
+
+    public IFleetStore Borrowing() => new FleetStoreService(router, hasReservedKeys, failsFast, reserve, borrows: true);
 
     public async Task<DataEntry?> GetAsync(string key, CancellationToken cancellation = default) =>
         await CallAsync(Request(StoreOperation.Get, key), cancellation).ConfigureAwait(false) is { Status: StoreStatus.Done } found ? EntryOf(found) : null;
@@ -106,21 +112,21 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
 
     public IAsyncEnumerable<KeyValuePair<string, DataEntry>> ListAsync(string prefix, string after, CancellationToken cancellation = default)
     {
-        var request = new StoreRequest(0, StoreOperation.ListEntries, 0, BytesOf(prefix, min: 0))
+        var request = new StoreRequest(0, StoreOperation.ListEntries, 0, KeyOf(prefix, min: 0))
         {
             Value = BytesOf(after, min: 0),
             Number = DataLimits.DefaultListed,
         };
-        return StoreListing.MergeAsync(router, request, cancellation)
+        return (hasReservedKeys ? StoreListing.MergeAsync(router, request, cancellation) : ReservedKeys.ListOthersAsync(router, request, cancellation))
             .Select(item => KeyValuePair.Create(Encoding.UTF8.GetString(item.Key.Span), EntryOf(item)));
     }
 
     public IAsyncEnumerable<StoreChange> WatchAsync(string prefix, CancellationToken cancellation = default) =>
-        WatchAsync(WatchTable.NameOf(BytesOf(prefix, min: 0), isPrefix: true), new StoreChange(StoreChangeKind.Reset, prefix, default, default), cancellation);
+        WatchAsync(WatchTable.NameOf(KeyOf(prefix, min: 0), isPrefix: true), new StoreChange(StoreChangeKind.Reset, prefix, default, default), cancellation);
 
     private async IAsyncEnumerable<StoreChange> WatchAsync(byte[] name, StoreChange reset, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var watcher = new Watcher(router);
+        var watcher = new Watcher(router, hasReservedKeys);
         try
         {
             Check(await router.CallAsync(new WatchCall(name, watcher), cancellation).ConfigureAwait(false), name.AsMemory(1));
@@ -148,7 +154,16 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
     // Copied, because the value is part of a message with many others.
     private static DataEntry EntryOf(StoreResponse response) => new(response.Value.ToArray(), response.Version!.Value) { ExpiresAt = response.Number };
 
-    private static StoreRequest Request(StoreOperation operation, string key) => new(0, operation, StoreRequest.AnyPartition, BytesOf(key, min: 1));
+    private StoreRequest Request(StoreOperation operation, string key) => new(0, operation, StoreRequest.AnyPartition, KeyOf(key, min: 1));
+
+    private byte[] KeyOf(string text, int min, [CallerArgumentExpression(nameof(text))] string? name = null)
+    {
+        var key = BytesOf(text, min, name);
+        return hasReservedKeys || !ReservedKeys.Contains(key)
+            ? key
+            : throw new ArgumentException(
+                $"Cannot use {Wording.Quote(text)}, because {ReservedKeys.Rule}. Choose another key. An export can read them with WithReservedKeys().", name);
+    }
 
     private StoreRequest Put(string key, ReadOnlyMemory<byte> value, EntryCondition condition, TimeSpan? lifetime) =>
         value.Length <= DataLimits.MaxValueBytes
@@ -178,7 +193,7 @@ internal sealed class FleetStoreService(StoreRouter router, bool failsFast = fal
         _ => throw new ArgumentOutOfRangeException(nameof(lifetime), lifetime, "A lifetime must be between 1 second and 10 years."),
     };
 
-    private FleetStoreService FailingFast() => new(router, failsFast: true);
+    private FleetStoreService FailingFast() => new(router, hasReservedKeys, failsFast: true);
 
     private async Task<StoreResponse> CallAsync(StoreRequest request, CancellationToken cancellation) =>
         Check(await router.CallAsync(new AwaitedCall(request) { FailsFast = failsFast }, cancellation).ConfigureAwait(false), request.Key);

@@ -78,7 +78,7 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     /// <inheritdoc/>
     public void Changed(byte[] name, StoreResponse change)
     {
-        if (!_watches!.TryGetValue(name, out var kind) || !ReservedPrefixOf(change.Key.Span).IsEmpty)
+        if (!_watches!.TryGetValue(name, out var kind) || ReservedKeys.Contains(change.Key.Span))
             return;
         var isText = kind == MessageKind.Text && DataReplyWriter.IsText(change.Value.Span);
         var what = change.Status switch
@@ -107,16 +107,8 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
 
     private static DataFailure? ValidateRequest(in DataRequest request) =>
         request.Origin is not null ? new DataFailure(DataCode.BadRequest, "the fleet store has no origins; omit origin, or use a worker with handler data")
-        : !ReservedPrefixOf(request.Key).IsEmpty ?
-            new DataFailure(DataCode.BadRequest, "keys that begin with $rooms/ or $aspnet/ are reserved; choose another key")
+        : ReservedKeys.Contains(request.Key) ? new DataFailure(DataCode.BadRequest, $"{ReservedKeys.Rule}; choose another key")
         : null;
-
-    /// <summary>
-    /// Returns the prefix of a key that clients can neither see nor change, and otherwise nothing. These keys hold the state of rooms, and an
-    /// application's cache and Data Protection keys.
-    /// </summary>
-    private static ReadOnlySpan<byte> ReservedPrefixOf(ReadOnlySpan<byte> key) =>
-        key.StartsWith("$rooms/"u8) ? "$rooms/"u8 : key.StartsWith("$aspnet/"u8) ? "$aspnet/"u8 : [];
 
     private void Reply(in DataRequest request, MessageKind kind, DataFailure? failure)
     {
@@ -182,22 +174,13 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
         var (keys, bytes, hasMore) = (new List<ReadOnlyMemory<byte>>(), 0, false);
         try
         {
-            for (var request = call.Request; request is not null;)
+            await foreach (var item in ReservedKeys.ListOthersAsync(router, call.Request, CancellationToken.None).ConfigureAwait(false))
             {
-                var listing = StoreListing.MergeAsync(router, request, CancellationToken.None);
-                request = null;
-                await foreach (var item in listing.ConfigureAwait(false))
-                {
-                    // No key has the byte 0xFF, so the next list starts after all keys with this prefix.
-                    if (ReservedPrefixOf(item.Key.Span) is { IsEmpty: false } reserved)
-                        request = call.Request with { Value = (byte[])[.. reserved, byte.MaxValue] };
-                    else
-                        hasMore = keys.Count == call.Request.Number || bytes >= DataLimits.MaxListedBytes;
-                    if (request is not null || hasMore)
-                        break;
-                    keys.Add(item.Key);
-                    bytes += item.Key.Length;
-                }
+                hasMore = keys.Count == call.Request.Number || bytes >= DataLimits.MaxListedBytes;
+                if (hasMore)
+                    break;
+                keys.Add(item.Key);
+                bytes += item.Key.Length;
             }
 
             call.Keys = keys;

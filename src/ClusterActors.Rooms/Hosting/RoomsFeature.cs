@@ -150,7 +150,8 @@ internal sealed class RoomsFeature : INodeFeature
     }
 
     private static IRoomStore StoreOf(RoomRuntime runtime, NodeContext node) =>
-        runtime.Context.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>() ?? new FleetRoomStore(node.Get<UseFleetStore>()());
+        runtime.Context.Services.GetService<IRoomStore>() ?? node.Find<IBuiltInRoomStore>()
+            ?? new FleetRoomStore(node.Get<UseFleetStore>()().WithReservedKeys());
 
     private static WorkGate GateOf(RoomRuntime runtime, NodeContext node) => node.Settings.Worker.HoldBackgroundWork
         ? WorkGate.HeldBySetting

@@ -1,5 +1,6 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Web.Applications;
 using Microsoft.AspNetCore.Builder;
@@ -36,7 +37,7 @@ public static class ClusterActorsWebExtensions
     /// Maps the dashboard and its JSON API. Every user that the endpoint's authorization admits can command the fleet, so add a policy
     /// for operators: <c>.RequireAuthorization("admins")</c>.
     /// </summary>
-    /// <remarks>Outside the environment Development, the application fails to start if the dashboard has no authorization.</remarks>
+    /// <remarks>Outside the environment Development, the application fails to start unless the dashboard names a policy or a role.</remarks>
     /// <param name="endpoints">The application, or a route group.</param>
     /// <param name="prefix">The path of the dashboard, such as <c>/fleet</c>.</param>
     /// <exception cref="StartupException">The application has no node, or no authorization outside Development.</exception>
@@ -61,8 +62,8 @@ public static class ClusterActorsWebExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         AddStore(builder.Services).AddOptions<KeyManagementOptions>()
-            .Configure<IFleetStore, ILogger<FleetKeyRepository>>((options, store, log) =>
-                options.XmlRepository = new FleetKeyRepository(FleetStoreService.FailingFast(store), log));
+            .Configure<IServiceProvider, ILogger<FleetKeyRepository>>((options, provider, log) =>
+                options.XmlRepository = new FleetKeyRepository(StoreOf(provider), log));
         KeyRingRefresher.AddTo(builder.Services);
 
         // Data Protection preloads its keys, which would log an error in every build that generates an OpenAPI document.
@@ -84,8 +85,13 @@ public static class ClusterActorsWebExtensions
     public static IServiceCollection AddClusterActorsDistributedCache(this IServiceCollection services)
     {
         ArgumentNullException.ThrowIfNull(services);
-        return AddStore(services).AddSingleton<IDistributedCache, FleetCache>();
+        return AddStore(services)
+            .AddSingleton<IDistributedCache>(provider => ActivatorUtilities.CreateInstance<FleetCache>(provider, StoreOf(provider)));
     }
+
+    // The application may have wrapped its IFleetStore, and a wrapper cannot reach the reserved keys.
+    private static IFleetStore StoreOf(IServiceProvider provider) =>
+        FleetStoreService.FailingFast(NodeRegistration.NodeOf(provider).Get<UseFleetStore>()().WithReservedKeys());
 
     private static IServiceCollection AddStore(IServiceCollection services) => services.AddClusterActors().AddHostedService<StoreDemand>();
 }

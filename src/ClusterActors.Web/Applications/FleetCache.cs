@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using ClusterActors.Actors.Data;
 using ClusterActors.Core.Logs;
-using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Data;
 using Microsoft.Extensions.Caching.Distributed;
 using Microsoft.Extensions.Logging;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace ClusterActors.Web.Applications;
 
 /// <summary>An <see cref="IDistributedCache"/> in the fleet store. An entry holds its <see cref="Expiry"/>, followed by the value.</summary>
-internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILogger<FleetCache> log) : IDistributedCache
+internal sealed class FleetCache(IFleetStore store, TimeProvider time, ILogger<FleetCache> log) : IDistributedCache
 {
     /// <summary>When an entry expires, in Unix milliseconds. The store's own expiry only frees the space, because it is at least 1 s.</summary>
     /// <param name="At">The current expiry.</param>
@@ -50,7 +49,6 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILog
 
     private static readonly TimeSpan ReadRenewalTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly IFleetStore _store = FleetStoreService.FailingFast(fleetStore);
     private readonly Lock _warningLock = new();
     private long _nextWarningAt;
 
@@ -88,7 +86,7 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILog
             throw new ArgumentOutOfRangeException(nameof(options), options.AbsoluteExpiration, "The absolute expiration must be in the future.");
         var latest = Math.Min(absolute, now + MillisecondsOf(options.AbsoluteExpirationRelativeToNow) ?? long.MaxValue);
         var expiry = new Expiry(0, latest, MillisecondsOf(options.SlidingExpiration) ?? 0).Renew(now);
-        return _store.PutAsync(NameOf(key), expiry.Prepend(value), expiry.LifetimeFrom(now), token);
+        return store.PutAsync(NameOf(key), expiry.Prepend(value), expiry.LifetimeFrom(now), token);
     }
 
     public async Task RefreshAsync(string key, CancellationToken token = default)
@@ -98,7 +96,7 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILog
             await RenewAsync(name, entry, token).ConfigureAwait(false);
     }
 
-    public Task RemoveAsync(string key, CancellationToken token = default) => _store.RemoveAsync(NameOf(key), token);
+    public Task RemoveAsync(string key, CancellationToken token = default) => store.RemoveAsync(NameOf(key), token);
 
     private static long? MillisecondsOf(TimeSpan? period) => period is { } given ? (long)Math.Ceiling(given.TotalMilliseconds) : null;
 
@@ -110,7 +108,7 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILog
     }
 
     private async Task<DataEntry?> ReadAsync(string name, CancellationToken token) =>
-        await _store.GetAsync(name, token).ConfigureAwait(false) is { } entry && Expiry.Read(entry.Value.Span).At > Now ? entry : null;
+        await store.GetAsync(name, token).ConfigureAwait(false) is { } entry && Expiry.Read(entry.Value.Span).At > Now ? entry : null;
 
     private bool NeedsRenewal(DataEntry entry) => Expiry.Read(entry.Value.Span).NeedsRenewal(Now);
 
@@ -119,7 +117,7 @@ internal sealed class FleetCache(IFleetStore fleetStore, TimeProvider time, ILog
     {
         var now = Now;
         var renewed = Expiry.Read(entry.Value.Span).Renew(now);
-        return _store.TryPutAsync(name, renewed.Prepend(entry.Value.Span[Expiry.Bytes..]), entry.Version, renewed.LifetimeFrom(now), token);
+        return store.TryPutAsync(name, renewed.Prepend(entry.Value.Span[Expiry.Bytes..]), entry.Version, renewed.LifetimeFrom(now), token);
     }
 
     private async Task TryRenewAsync(string name, DataEntry entry, CancellationToken token)

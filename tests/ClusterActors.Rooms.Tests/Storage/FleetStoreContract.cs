@@ -89,13 +89,12 @@ public abstract class FleetStoreContract
     {
         string[] keys = [.. new[] { "\0", "\0a", " ", "%", "'; --", "A", "\\", "_", "a", "a ", "e\u0301", new string('k', 1020), "{", "é", "\uffff", "😀" }.Select(key => $"any/{key}")];
 
-        await Task.WhenAll(keys.Reverse().Append("any0").Append("$rooms/state/a/b").Select(key => One.PutAsync(key, key)));
+        await Task.WhenAll(keys.Reverse().Append("any0").Select(key => One.PutAsync(key, key)));
 
         Assert.Equal(keys, await Other.ListAsync("any/").Select(entry => entry.Key).ToArrayAsync());
         Assert.Equal(keys[..2], await Other.ListAsync("any/\0").Select(entry => entry.Key).ToArrayAsync());
         Assert.Equal(keys[3..4], await Other.ListAsync("any/%").Select(entry => entry.Key).ToArrayAsync());
         Assert.Equal(keys, await Task.WhenAll(keys.Select(key => Other.GetTextAsync(key))));
-        Assert.Equal("$rooms/state/a/b", await Other.GetTextAsync("$rooms/state/a/b"));
     }
 
     [Fact]
@@ -234,9 +233,39 @@ public abstract class FleetStoreContract
     }
 
     [Fact]
+    public async Task The_application_can_neither_list_nor_watch_reserved_keys()
+    {
+        await using var changes = Other.WatchAsync("$").GetAsyncEnumerator();
+        await NextAsync(changes);
+
+        await PutAroundReservedKeysAsync();
+
+        Assert.Equal(["$a", "$z"], await Other.ListAsync("$").Select(entry => entry.Key).ToListAsync());
+        Assert.Equal(["$z"], await Other.ListAsync("$", after: "$aspnet/").Select(entry => entry.Key).ToListAsync());
+        Assert.Equal(["$a", "$z"], new[] { (await NextAsync(changes)).Key, (await NextAsync(changes)).Key }.Order(StringComparer.Ordinal));
+        Assert.Equal(["$aspnet/secret"], await Other.WithReservedKeys().ListAsync("$aspnet/").Select(entry => entry.Key).ToListAsync());
+    }
+
+    [Theory]
+    [InlineData("$rooms/state/a/b")]
+    [InlineData("$aspnet/")]
+    public async Task The_application_cannot_use_a_reserved_key_or_prefix(string key)
+    {
+        Func<Task>[] uses =
+        [
+            () => One.GetAsync(key), () => One.PutAsync(key, "1"), () => One.TryPutAsync(key, "1", expected: null), () => One.AddAsync(key),
+            () => One.RemoveAsync(key), () => One.TryRemoveAsync(key, default), () => One.ListAsync(key).CountAsync().AsTask(),
+            () => One.WatchAsync(key).FirstAsync().AsTask(),
+        ];
+
+        foreach (var use in uses)
+            Assert.Contains("reserved", (await Assert.ThrowsAsync<ArgumentException>(use)).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_handler_refuses_origins_and_hides_reserved_keys()
     {
-        await Task.WhenAll(One.PutAsync("$a", "1"), One.PutAsync("$aspnet/secret", "2"), One.PutAsync("$rooms/secret", "2"), One.PutAsync("$z", "3"));
+        await PutAroundReservedKeysAsync();
         await using var client = await ConnectAsync();
 
         Assert.StartsWith("ok=0&code=bad-request", await client.AskAsync("op=put&origin=worker-1&key=a&value=1", Eventually.Limit), StringComparison.Ordinal);
@@ -256,4 +285,10 @@ public abstract class FleetStoreContract
 
     /// <summary>Connects to a worker with the handler <c>store</c>.</summary>
     protected abstract Task<TestClient> ConnectAsync();
+
+    private async Task PutAroundReservedKeysAsync()
+    {
+        await Task.WhenAll(One.WithReservedKeys().PutAsync("$aspnet/secret", "2"), One.WithReservedKeys().PutAsync("$rooms/secret", "2"));
+        await Task.WhenAll(One.PutAsync("$a", "1"), One.PutAsync("$z", "3"));
+    }
 }

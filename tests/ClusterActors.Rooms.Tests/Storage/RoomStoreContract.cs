@@ -302,6 +302,6 @@ public sealed class FleetRoomStoreSpecs : RoomStoreContract, IAsyncLifetime
     {
         var found = new List<IFleetStore>();
         _worker = await TestWorker.StartAsync<StoreUser>(services => services.AddSingleton(found), settings: "clustersSwitch=0");
-        return new FleetRoomStore(found.Single());
+        return new FleetRoomStore(found.Single().WithReservedKeys());
     }
 }

@@ -89,7 +89,7 @@ public sealed class CacheSpecs : IAsyncLifetime
         await Cache.SetAsync("session", [1], new() { SlidingExpiration = Minute });
         var warnings = new Warnings();
         var full = Task.FromException<EntryVersion?>(new FleetStoreException(DataCode.Unavailable, "The disk is full."));
-        var cache = new FleetCache(FailingRenewals.Of(App.Get<IFleetStore>(), full), _time, warnings);
+        var cache = new FleetCache(FailingRenewals.Of(App.Get<IFleetStore>().WithReservedKeys(), full), _time, warnings);
         _time.Advance(0.5 * Minute);
 
         Assert.Equal([1], await cache.GetAsync("session"));
@@ -103,7 +103,8 @@ public sealed class CacheSpecs : IAsyncLifetime
     public async Task A_read_does_not_wait_for_a_renewal_that_hangs()
     {
         await Cache.SetAsync("session", [1], new() { SlidingExpiration = 60 * Minute });
-        var cache = new FleetCache(FailingRenewals.Of(App.Get<IFleetStore>(), new TaskCompletionSource<EntryVersion?>().Task), _time, new Warnings());
+        var hanging = FailingRenewals.Of(App.Get<IFleetStore>().WithReservedKeys(), new TaskCompletionSource<EntryVersion?>().Task);
+        var cache = new FleetCache(hanging, _time, new Warnings());
         _time.Advance(2 * Minute);
 
         var read = cache.GetAsync("session");
@@ -130,7 +131,7 @@ public sealed class CacheSpecs : IAsyncLifetime
     }
 
     private Task<Actors.Data.DataEntry[]> EntriesAsync() =>
-        App.Get<IFleetStore>().ListAsync("$aspnet/", "").Select(entry => entry.Value).ToArrayAsync().AsTask().WaitAsync(Eventually.Limit);
+        App.Get<IFleetStore>().WithReservedKeys().ListAsync("$aspnet/", "").Select(entry => entry.Value).ToArrayAsync().AsTask().WaitAsync(Eventually.Limit);
 
     /// <summary>A store whose conditional writes all have one result.</summary>
     public class FailingRenewals : DispatchProxy

@@ -88,7 +88,7 @@ public sealed class DataProtectionSpecs
         services.AddDataProtection().SetApplicationName("shop").PersistKeysToClusterActors();
     }
 
-    private static FleetKeyRepository RepositoryIn(WebApp app) => new(app.Get<IFleetStore>(), NullLogger<FleetKeyRepository>.Instance);
+    private static FleetKeyRepository RepositoryIn(WebApp app) => new(app.Get<IFleetStore>().WithReservedKeys(), NullLogger<FleetKeyRepository>.Instance);
 
     [Theory]
     [InlineData("GetDocument.Insider", false)]

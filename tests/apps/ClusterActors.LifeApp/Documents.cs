@@ -44,7 +44,9 @@ public sealed class Documents(IFleetStore store, IRooms rooms)
                 return $"ok {await CountMovedReadsAsync(words[2..], int.Parse(count, null))}";
             if (words[0] == "read")
                 return $"ok {(await rooms.Get<DocumentRoom>(words[1]).CallAsync(new OpenDocument())).Length}";
-            return await store.GetAsync($"$rooms/state/document/{words[1]}") is { } entry ? $"ok {entry.Version}" : "failed There is no record.";
+            return await store.WithReservedKeys().GetAsync($"$rooms/state/document/{words[1]}") is { } entry
+                ? $"ok {entry.Version}"
+                : "failed There is no record.";
         }
         catch (Exception failure) when (failure is RoomException or FleetStoreException)
         {

@@ -54,7 +54,7 @@ public sealed class LiveHub(IRooms rooms, IFleetStore store) : BenchHub
     public Task<double> Append(string id, int count) => TimeAsync(id, new Append(count));
 
     /// <returns>A number that changes with each write of the room's record.</returns>
-    public async Task<int> Version(string id) => (await store.GetAsync($"$rooms/state/board/{id}"))!.Version.GetHashCode();
+    public async Task<int> Version(string id) => (await store.WithReservedKeys().GetAsync($"$rooms/state/board/{id}"))!.Version.GetHashCode();
 
     /// <returns>The bytes of the managed heap after a full collection.</returns>
     public long Heap() => GC.GetTotalMemory(forceFullCollection: true);
