@@ -43,6 +43,7 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         while (room.BaseType != typeof(Room))
             room = room.BaseType!;
         var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type)) { View = ViewOf(type) };
+        AuthorizeAttributes.Forbid(type, found.Calls.Values.Select(handler => handler.Call));
         return type.IsAssignableTo(typeof(IMigrateState))
             ? typeof(RoomClass).GetMethod(nameof(WithMigrations))!.MakeGenericMethod(type).CreateDelegate<Func<RoomClass>>(found)()
             : found;
