@@ -81,6 +81,8 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
             Reader.Value = this;
         if (message is not null)
             RoomRefusals.OnParsed(message);
+        if (Context is { } connection)
+            UnnamedUser.Enter(connection);
         if (message is StreamInvocationMessage { InvocationId: { } id })
             RefusableStream.Current = new RefusableStream(id, _streams ??= new StreamLimit(shared.MaxStreams));
         else if (message is InvocationBindingFailureMessage { Target: CommandUsers.Method } question)

@@ -65,8 +65,8 @@ internal sealed class RoomRef : IRoomRef
         ? new CheckedReader(caller, (request, cancellation) => Send<RoomReply>(request, cancellation))
         : null;
 
-    public IRoomRef As(string? user) => user is null || RoomNames.IsId(user)
-        ? With(Caller.Of(user))
+    public IRoomRef As(string? user) => user is null && IUnnamedCaller.Current is { } unnamed ? throw unnamed.Refuse()
+        : user is null || RoomNames.IsId(user) ? With(Caller.Of(user))
         : throw new InvalidInput(
             InvalidInput.User,
             $"The user {Wording.Quote(user)} must have 1-{RoomNames.MaxIdBytes} bytes of UTF-8 without control characters, or be null for an anonymous user.")

@@ -32,8 +32,17 @@ internal sealed class ConnectionCheck(bool hasRooms) : IHubFilter
             BindProtocol(context, connection);
         }
 
+        if (hasRooms && UnnamedUser.Of(context.Context.User, context.Context.UserIdentifier, context.ServiceProvider) is { } unnamed)
+            context.Context.Features.Set(unnamed);
+        UnnamedUser.Enter(context.Context);
         (context.Hub as RoomHub)?.Accept(IHubSession.Find(context.Context.Features)?.Connection?.Protocol.Name);
         return next(context);
+    }
+
+    public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next)
+    {
+        UnnamedUser.Enter(context.Context);
+        return next(context, exception);
     }
 
     // A stateful connection keeps writing with the protocol of its handshake.

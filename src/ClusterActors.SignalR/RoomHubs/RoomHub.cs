@@ -4,12 +4,11 @@ using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.SignalR;
 using ClusterActors.SignalR.RoomHubs;
-using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.RoomHubs;
 
@@ -50,7 +49,7 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
-        return room.WatchChangesAsync(view.Viewer, cancellation);
+        return new OfferPolicy(view, Context, room.Id).Guard(room.WatchChangesAsync(view.Viewer, cancellation), services);
     }
 
     /// <summary>Serves the function <c>follow</c> of a page.</summary>
@@ -62,15 +61,17 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var history = offered.History ?? throw NotOffered($"the history of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, history).ConfigureAwait(false);
-        return history.Open(room, after, cancellation);
+        return new OfferPolicy(history, Context, room.Id).Guard(history.Open(room, after, cancellation), services);
     }
 
     internal static RoomException Refusal(string reason, string code) => new(RoomError.Refused, reason) { Code = code };
 
-    /// <summary>Checks a new connection, and gives it the offers of its endpoint. The request may end before the connection does.</summary>
+    /// <summary>Checks a new connection, and gives it its endpoint and offers. The request may end before the connection does.</summary>
     internal void Accept(string? protocol)
     {
-        Context.Features.Set(Context.GetHttpContext()?.GetEndpoint()?.Metadata.GetMetadata<RoomOffers>()
+        var endpoint = Context.GetHttpContext()?.GetEndpoint();
+        Context.Features.Set(endpoint);
+        Context.Features.Set(endpoint?.Metadata.GetMetadata<RoomOffers>()
             ?? throw new InvalidOperationException($"The hub {GetType().Name} has no offers. Map it with app.MapRoomHub<{GetType().Name}>."));
         if (protocol is not (null or "json"))
             throw new HubException($"This hub supports only the JSON protocol, and the client uses {protocol}. Remove withHubProtocol from the client.");
@@ -98,15 +99,13 @@ public class RoomHub : Hub
         if (Activity.Current is { Source.Name: "Microsoft.AspNetCore.SignalR.Server" } span)
             span.SetTag("rpc.method", offer.Name).DisplayName = $"{GetType().FullName}/{offer.Name}";
 
+        if (Context.UserIdentifier is null && Context.Features.Get<UnnamedUser>() is { } unnamed)
+            throw unnamed.Refuse();
         var room = offered.Get(offered.Ids == RoomIds.Own ? OwnId(id) : id!).As(Context.UserIdentifier);
         var caller = new PageCaller(Context.UserIdentifier, Context.User!, room.Id);
 
         // The policy comes first, so that a user who does not meet it cannot find out which rooms exist.
-        if (offer.Policy is { } policy
-            && !(await services.GetRequiredService<IAuthorizationService>().AuthorizeAsync(caller.Principal, caller, policy).ConfigureAwait(false)).Succeeded)
-        {
-            throw Refusal("You are not allowed to do this.", "forbidden");
-        }
+        await new OfferPolicy(offer, Context, room.Id).CheckAsync(services).ConfigureAwait(false);
 
         var isKnown = offered.Ids == RoomIds.Existing
             ? await room.ExistsAsync(Context.ConnectionAborted).ConfigureAwait(false)
@@ -116,7 +115,7 @@ public class RoomHub : Hub
 
     private string OwnId(string? id)
     {
-        var user = Context.UserIdentifier ?? throw Refusal("This room needs a signed-in user with a user identifier.", "forbidden");
+        var user = Context.UserIdentifier ?? throw Refusal("This room needs a signed-in user.", "forbidden");
         return id is null || id == user ? user : throw Refusal("You can use only your own room.", "forbidden");
     }
 }

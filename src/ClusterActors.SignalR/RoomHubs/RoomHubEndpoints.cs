@@ -14,8 +14,8 @@ public static class RoomHubEndpoints
 {
     /// <summary>Maps a hub through which pages call, watch and follow the rooms that you offer. A page uses it with <c>roomsOf</c>.</summary>
     /// <remarks>
-    /// Only signed-in users can connect, unless you add <c>AllowAnonymous()</c>. As with <c>RequireAuthorization()</c>, the default policy
-    /// applies instead of the fallback policy. A room's caller is always the connection's <c>UserIdentifier</c>.
+    /// Unless you add <c>AllowAnonymous()</c>, a user must meet the default policy and all that <c>MapHub</c> would demand, including the
+    /// fallback policy. Those two are read at the start. A room's caller is always the connection's <c>UserIdentifier</c>.
     /// <para>Paths with the same hub class share their clients and groups. For a second path, derive an empty class from <see cref="RoomHub"/>.</para>
     /// </remarks>
     /// <param name="endpoints">The application, or a route group.</param>
@@ -24,7 +24,9 @@ public static class RoomHubEndpoints
     /// <param name="typesFile">
     /// The file for the TypeScript types of the offers, relative to the content root. It is written in the Development environment, if it differs.
     /// </param>
-    /// <param name="configureOptions">Sets the options of the connections, as for <c>MapHub</c>.</param>
+    /// <param name="configureOptions">
+    /// Sets the options of the connections, as for <c>MapHub</c>. <see cref="HttpConnectionDispatcherOptions.CloseOnAuthenticationExpiration"/> is on.
+    /// </param>
     /// <exception cref="InvalidOperationException">An offer is invalid, or <c>AddSignalR().AddClusterActors()</c> has not been called.</exception>
     public static HubEndpointConventionBuilder MapRoomHub(
         this IEndpointRouteBuilder endpoints,
@@ -53,7 +55,13 @@ public static class RoomHubEndpoints
         offers.CheckComplete();
         if (typesFile is not null && services.GetRequiredService<IHostEnvironment>() is var host && host.IsDevelopment())
             WriteTypes(Path.GetFullPath(typesFile, host.ContentRootPath), offers.ToTypeScript(), services.GetRequiredService<ILogger<RoomHub>>());
-        return endpoints.MapHub<THub>(pattern, configureOptions).WithMetadata(offers).RequireAuthorization();
+        var hub = endpoints.MapHub<THub>(pattern, options =>
+        {
+            options.CloseOnAuthenticationExpiration = true;
+            configureOptions?.Invoke(options);
+        });
+        hub.Finally(endpoint => HubPolicies.Apply(endpoint, offers, services));
+        return hub.WithMetadata(offers);
     }
 
     private static void WriteTypes(string path, string types, ILogger log)
