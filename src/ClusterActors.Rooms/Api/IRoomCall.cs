@@ -15,8 +15,7 @@ public interface IRoomCall<TReply>;
 /// in the handler.
 /// <para>
 /// Its handler fails with an <see cref="InvalidOperationException"/> if it saves, deletes, sends, publishes, changes the history, alarms, timers or
-/// jobs, or makes a call that is not a query. A change of the state in place does not fail, and a later call can save it. Only <c>TestRoom</c> and
-/// the environment Development report such a change.
+/// jobs, or makes a call that is not a query. If it changes the state in place, the query fails, and the change is undone.
 /// </para>
 /// <para>It may run more than once, and its failures have <see cref="RoomException.MayHaveHappened"/> false.</para>
 /// </remarks>

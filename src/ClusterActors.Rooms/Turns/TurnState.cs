@@ -50,8 +50,10 @@ internal readonly struct TurnState
             : _turn.IsQuery ? $"The query {_turn.Name}"
             : _turn.Access is { HasOnlyAsked: true } ? "Allows"
             : null;
-        return reader is null ? true : throw new RefusedException(
-            RoomStatus.Failed,
-            $"{reader} has changed {check.FindMember(_before, after) ?? "State"} in place, and that is undone. Work on a copy, or make the change in a call.");
+        if (reader is null)
+            return true;
+        var member = check.FindMember(_before, after) ?? "State";
+        throw new RefusedException(
+            RoomStatus.Failed, $"{reader} has changed {member} in place, and that is undone. Work on a copy, or make the change in a call.");
     }
 }

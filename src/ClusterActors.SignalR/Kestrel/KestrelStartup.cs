@@ -1,5 +1,4 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Hosting;
 using ClusterActors.SignalR.Delivery;
