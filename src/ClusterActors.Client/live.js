@@ -842,6 +842,7 @@ globalThis.ClusterActors = (() => {
     // A repeat must have the same arguments, also if the page changes its objects meanwhile.
     let snapshot;
     try {
+      args.forEach((argument, index) => checkValue(argument, typeof argument === "object" ? "$" : `Argument ${index + 1}`, 0));
       snapshot = snapshotOf(args);
     } catch (error) {
       throw unserializable(method, false, error);
@@ -857,6 +858,21 @@ globalThis.ClusterActors = (() => {
     if (!(timeout > 0 && timeout <= maxCommandTimeout) || typeof timeout !== "number") {
       throw new RangeError(`The timeout is ${timeout}; it must be a number of milliseconds from 1 to ${maxCommandTimeout}.`);
     }
+  }
+
+  // The server closes the connection at a message with over 64 levels, and two of them enclose the arguments.
+  const maxDepth = 62;
+
+  // Throws at a value that JSON would turn into null or into an empty object, which the server could not tell from an intended one.
+  function checkValue(given, path, depth) {
+    const value = typeof given?.toJSON === "function" ? given.toJSON() : given;
+    if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${path} is ${value}. Pass a finite number, or null.`);
+    if (value === null && Number.isNaN(given?.valueOf?.())) throw new TypeError(`${path} is an invalid date. Pass a valid one, or null.`);
+    if (value instanceof Map) throw new TypeError(`${path} is a Map. Convert it with Object.fromEntries.`);
+    if (value instanceof Set) throw new TypeError(`${path} is a Set. Convert it with Array.from.`);
+    if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
+    if (depth === maxDepth) throw new TypeError(`It has over ${maxDepth} levels, or contains itself.`);
+    for (const [key, member] of Object.entries(value)) checkValue(member, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
   }
 
   // Copies arrays and plain objects. Instances of classes stay as they are, because they may have their own way to be serialized.

@@ -31,6 +31,9 @@ internal sealed class ArgumentCheck(HubConnection connection)
 
     private const string ProbeMethod = "ClusterActors.Probe";
 
+    // The server closes the connection at a message with over 64 levels, and two of them enclose the arguments.
+    private static readonly JsonWriterOptions ArgumentLimit = new() { MaxDepth = 62 };
+
     // It has no options if the connection has another protocol.
     private volatile Probe? _sent;
 
@@ -75,7 +78,11 @@ internal sealed class ArgumentCheck(HubConnection connection)
         try
         {
             foreach (var argument in args.OfType<object>())
-                JsonSerializer.Serialize(Stream.Null, argument, argument.GetType(), options);
+            {
+                using var writer = new Utf8JsonWriter(Stream.Null, ArgumentLimit);
+                JsonSerializer.Serialize(writer, argument, argument.GetType(), options);
+            }
+
             return null;
         }
         catch (Exception failure)

@@ -542,6 +542,32 @@ test("An argument that cannot be serialized fails only its own command", async c
   await Promise.all(failed);
 });
 
+test("An argument that JSON would change, or that is too deep for the server, is not sent", async context => {
+  const server = createServer(context);
+  await server.connection.start();
+  const nested = levels => JSON.parse("[".repeat(levels) + "]".repeat(levels));
+  class Line {
+    price = -Infinity;
+  }
+
+  for (const [argument, message] of [
+    [NaN, /Argument 2 is NaN/],
+    [{ lines: [new Line()] }, /\$\.lines\[0\]\.price is -Infinity/],
+    [{ due: new Date("soon") }, /\$\.due is an invalid date/],
+    [{ hours: new Map([["Monday", 8]]) }, /\$\.hours is a Map/],
+    [new Set(["a"]), /is a Set/],
+    [nested(63), /over 62 levels/],
+  ]) {
+    await assert.rejects(command(server.connection, "Pay", ["id", argument], { timeout: 1000 }), { code: "invalid-argument", mayHaveHappened: false, message });
+  }
+  const valid = command(server.connection, "Pay", [nested(62), { due: new Date(0), note: undefined, none: { toJSON: () => null }, large: 1e300 }]);
+  const { args, reply } = await server.call(0);
+  reply(1);
+
+  assert.deepEqual(args[1], { due: "1970-01-01T00:00:00.000Z", none: null, large: 1e300 });
+  assert.equal(await valid, 1);
+});
+
 test("A hub method without a parameter for the key gets advice", async context => {
   const server = createServer(context);
   await server.connection.start();
