@@ -2,8 +2,10 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Runtime.Serialization;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Rooms;
 using ClusterActors.Rooms.Json;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -15,10 +17,16 @@ using NewtonsoftSerializer = Newtonsoft.Json.JsonSerializer;
 
 namespace ClusterActors.SignalR;
 
-/// <summary>Warns when System.Text.Json sends clients a member that a hub's protocol would leave out of a result, or would convert. Thread-safe.</summary>
-/// <remarks>It changes no value, because the clients of one protocol may need a member that another hides.</remarks>
+/// <summary>Keeps System.Text.Json from sending clients a member that a hub's protocol would leave out of a result, or would convert. Thread-safe.</summary>
+/// <remarks>The clients of all protocols share a view, so a member is hidden if any protocol hides it. <c>[JsonInclude]</c> overrides that.</remarks>
 internal sealed class HiddenMembers(IServiceProvider services)
 {
+    /// <summary>What a protocol does with a member.</summary>
+    /// <param name="IsHidden">Whether it never writes the member.</param>
+    /// <param name="IsConverted">Whether the application's own converter writes it, which may mask it.</param>
+    /// <param name="ShouldSerialize">The condition under which it writes the member.</param>
+    private readonly record struct Treatment(bool IsHidden = false, bool IsConverted = false, Func<object, object?, bool>? ShouldSerialize = null);
+
     // An application can turn off nothing else with this category.
     private const string Category = "ClusterActors.SignalR.HiddenMembers";
 
@@ -26,28 +34,42 @@ internal sealed class HiddenMembers(IServiceProvider services)
 
     private JsonSerializerOptions HubJson => field ??= ReadOnlyCopyOf(services.GetRequiredService<IOptions<JsonHubProtocolOptions>>().Value);
 
-    /// <summary>Checks the contract with which a type is about to be written. It is a modifier, so it runs once for each type and options.</summary>
+    /// <summary>Changes the contract with which a type is about to be written. It is a modifier, so it runs once for each type and options.</summary>
     public void Inspect(JsonTypeInfo written)
     {
         if (written.Kind != JsonTypeInfoKind.Object || RoomContracts.IsFramework(written.Type) || OwnJsonTypes.IsOwn(written.Type))
             return;
-        foreach (var protocol in services.GetRequiredService<IHubProtocolResolver>().AllProtocols)
+        var rules = services.GetRequiredService<IHubProtocolResolver>().AllProtocols.Select(protocol => RuleOf(protocol, written.Type)).ToList();
+        foreach (var property in written.Properties)
         {
-            var (serializer, hides) = RuleOf(protocol, written.Type);
-            foreach (var property in written.Properties)
+            if (property is not { Get: not null, AttributeProvider: MemberInfo member } || member.IsDefined(typeof(JsonIncludeAttribute)))
+                continue;
+            var treatments = rules.Where(rule => rule.Treat is not null).Select(rule => (rule.Serializer, Treatment: rule.Treat!(member))).ToList();
+            if (treatments.Find(each => each.Treatment.IsHidden).Serializer is { } hider)
             {
-                if (property is { Get: not null, AttributeProvider: MemberInfo member } && hides(member, property)
-                    && _warned.TryAdd((written.Type, member.Name), true))
-                {
-                    new GuardedLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(Category)).LogWarning(
-                        "Clients receive {Type}.{Member} in a view, a published value or a history entry, although {Serializer} hides or converts it in "
-                        + "a hub's result. Rooms write these with System.Text.Json. Give clients a type without that member, or hide it in "
-                        + "RoomOptions.PublishJson",
-                        written.Type.Name,
-                        member.Name,
-                        serializer);
-                }
+                // A .NET reader uses this contract too. Without the property, a type could count as one that sends its derived types.
+                (property.Get, property.IsRequired) = (null, false);
+                if (treatments.Exists(each => !each.Treatment.IsHidden))
+                    WarnOfOtherClients(written.Type, member, hider);
+                continue;
             }
+
+            foreach (var (serializer, treatment) in treatments)
+                Apply(treatment, property, $"{written.Type.Name}.{member.Name}", serializer);
+        }
+    }
+
+    private static void Apply(Treatment treatment, JsonPropertyInfo property, string name, string serializer)
+    {
+        var (own, condition) = (property.ShouldSerialize, treatment.ShouldSerialize);
+        if (condition is not null)
+            property.ShouldSerialize = (owner, value) => condition(owner, value) && own?.Invoke(owner, value) != false;
+        if (treatment.IsConverted && !HasConverter(property))
+        {
+            property.Get = _ => throw new RoomException(
+                RoomError.Failed,
+                $"Cannot send {name} to clients. {serializer} converts it in a hub's result, but rooms write views, published values and entries with "
+                + "System.Text.Json. Give it a [JsonConverter] of System.Text.Json, hide it with [JsonIgnore], or send it as it is with [JsonInclude].");
         }
     }
 
@@ -58,33 +80,67 @@ internal sealed class HiddenMembers(IServiceProvider services)
         return options;
     }
 
+    private static bool HasConverter(JsonPropertyInfo property) => property.CustomConverter is not null
+        || (Nullable.GetUnderlyingType(property.PropertyType) ?? property.PropertyType) is var type
+        && (type.IsDefined(typeof(JsonConverterAttribute), inherit: false) || property.Options.Converters.Any(each => IsCustom(each) && each.CanConvert(type)));
+
+    // The converters of the serializers change only the spelling of a value, and those of this product add to it.
+    private static bool IsCustom(object? converter) => converter?.GetType().Assembly is { } assembly
+        && assembly != typeof(JsonSerializer).Assembly && assembly != typeof(NewtonsoftSerializer).Assembly && assembly != typeof(Room).Assembly;
+
     private static bool IsHiddenByMessagePack(Type type, MemberInfo member) =>
         member.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "MessagePack.IgnoreMemberAttribute")
         || member.IsDefined(typeof(IgnoreDataMemberAttribute))
         || (type.IsDefined(typeof(DataContractAttribute)) && !member.IsDefined(typeof(DataMemberAttribute))
             && !member.CustomAttributes.Any(attribute => attribute.AttributeType.FullName == "MessagePack.KeyAttribute"));
 
-    private static bool IsHiddenBy(NewtonsoftSerializer newtonsoft, Type type, MemberInfo member) =>
-        newtonsoft.Converters.Any(converter => converter.CanWrite && converter.CanConvert(type))
-        || newtonsoft.ContractResolver.ResolveContract(type) is not JsonObjectContract { Converter: not { CanWrite: true } } contract
-        || contract.Properties.FirstOrDefault(property => property.UnderlyingName == member.Name)
-            is not { Ignored: false, Readable: true, ShouldSerialize: null, Converter: null or Newtonsoft.Json.Converters.StringEnumConverter };
-
-    private (string Serializer, Func<MemberInfo, JsonPropertyInfo, bool> Hides) RuleOf(IHubProtocol protocol, Type type) => protocol switch
+    private static Treatment TreatmentBy(NewtonsoftSerializer newtonsoft, Type type, MemberInfo member)
     {
-        { Name: "messagepack" } => ("MessagePack", (member, _) => IsHiddenByMessagePack(type, member)),
+        if (newtonsoft.Converters.Any(converter => converter.CanWrite && converter.CanConvert(type))
+            || newtonsoft.ContractResolver.ResolveContract(type) is not JsonObjectContract { Converter: not { CanWrite: true } } contract)
+        {
+            return new(IsConverted: true);
+        }
+
+        if (contract.Properties.FirstOrDefault(each => each.UnderlyingName == member.Name) is not { Ignored: false, Readable: true } property)
+            return new(IsHidden: true);
+        return new(
+            IsConverted: property.Converter is { CanWrite: true } && IsCustom(property.Converter),
+            ShouldSerialize: (property.ShouldSerialize ?? property.GetIsSpecified) is null
+                ? null
+                : (owner, _) => property.ShouldSerialize?.Invoke(owner) != false && property.GetIsSpecified?.Invoke(owner) != false);
+    }
+
+    private (string Serializer, Func<MemberInfo, Treatment>? Treat) RuleOf(IHubProtocol protocol, Type type) => protocol switch
+    {
+        { Name: "messagepack" } => ("MessagePack", member => new(IsHiddenByMessagePack(type, member))),
         _ when protocol.GetType().GetProperty("PayloadSerializer")?.GetValue(protocol) is NewtonsoftSerializer newtonsoft =>
-            ("Newtonsoft.Json", (member, _) => IsHiddenBy(newtonsoft, type, member)),
-        _ => ("AddJsonProtocol", (member, written) => protocol.Name == "json" && IsHiddenByHubJson(type, member, written)),
+            ("Newtonsoft.Json", member => TreatmentBy(newtonsoft, type, member)),
+        { Name: "json" } => ("AddJsonProtocol", member => TreatmentByHubJson(type, member)),
+        _ => (protocol.Name, null),
     };
 
     // Rooms add public fields on purpose, and a source-generated context need not know a type that only a room writes.
-    private bool IsHiddenByHubJson(Type type, MemberInfo member, JsonPropertyInfo written)
+    private Treatment TreatmentByHubJson(Type type, MemberInfo member)
     {
         if ((member is FieldInfo && !HubJson.IncludeFields) || HubJson.TypeInfoResolver!.GetTypeInfo(type, HubJson) is not { } contract)
-            return false;
-        return contract.Properties.FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == member.Name) is not { Get: not null } own
-            || (own.ShouldSerialize is not null && written.ShouldSerialize is null)
-            || (own.CustomConverter is not null && written.CustomConverter is null);
+            return default;
+        if (contract.Kind != JsonTypeInfoKind.Object)
+            return new(IsConverted: true);
+        return contract.Properties.FirstOrDefault(property => (property.AttributeProvider as MemberInfo)?.Name == member.Name) is { Get: not null } own
+            ? new(IsConverted: IsCustom(own.CustomConverter), ShouldSerialize: own.ShouldSerialize)
+            : new(IsHidden: true);
+    }
+
+    private void WarnOfOtherClients(Type type, MemberInfo member, string serializer)
+    {
+        if (!_warned.TryAdd((type, member.Name), true))
+            return;
+        new GuardedLogger(services.GetRequiredService<ILoggerFactory>().CreateLogger(Category)).LogWarning(
+            "{Type}.{Member} is left out of views and published values for the clients of all protocols, because {Serializer} hides it. "
+            + "Add System.Text.Json's [JsonIgnore] to confirm that, or its [JsonInclude] to send the member",
+            type.Name,
+            member.Name,
+            serializer);
     }
 }

@@ -2,7 +2,6 @@ using System.Net;
 using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
@@ -27,8 +26,6 @@ public sealed class ApplicationSerializerSpecs
     {
         [DataMember]
         public string Title { get; set; } = "";
-
-        public string Secret { get; set; } = "for staff";
     }
 
     [Room("ticket")]
@@ -105,36 +102,6 @@ public sealed class ApplicationSerializerSpecs
             Assert.Equal((title, "hidden"), (ofStaff.Current.Value, ofGuest.Current.Value));
             await staff.CallAsync("Open", "second");
         }
-    }
-
-    [Theory]
-    [InlineData("MessagePack")]
-    [InlineData("Newtonsoft.Json")]
-    [InlineData("AddJsonProtocol")]
-    [InlineData(null)]
-    public async Task A_member_that_only_the_results_of_a_hub_hide_is_reported_once(string? serializer)
-    {
-        await using var app = await StartAsync(hubs =>
-        {
-            _ = serializer switch
-            {
-                "MessagePack" => hubs.AddMessagePackProtocol(),
-                "Newtonsoft.Json" => hubs.AddNewtonsoftJsonProtocol(),
-                _ => hubs.AddJsonProtocol(json =>
-                    json.PayloadSerializerOptions.TypeInfoResolver = new DefaultJsonTypeInfoResolver { Modifiers = { ApplicationParts.HideSecret } }),
-            };
-            if (serializer == "AddJsonProtocol")
-                hubs.Services.Configure<RoomOptions>(rooms => rooms.Json.Converters.Add(new JsonStringEnumConverter()));
-        });
-        using var limit = new CancellationTokenSource(Eventually.Limit);
-        await using var client = await HubClient.ConnectAsync(app.FirstHub);
-
-        var view = await client.Connection.WatchAsync<JsonElement>("Watch", [], Strict).FirstAsync(limit.Token);
-
-        var warnings = app.Journal.Log.Where(line => line.Category.EndsWith(".HiddenMembers", StringComparison.Ordinal)).Select(line => line.Text).ToList();
-        Assert.Equal(serializer is not null, view.TryGetProperty("secret", out _));
-        Assert.Equal(serializer is null ? 0 : 1, warnings.Count);
-        Assert.All(warnings, warning => Assert.Matches($@"Ticket\.Secret .* {serializer} hides", warning));
     }
 
     [Theory]

@@ -11,6 +11,10 @@ namespace ClusterActors.Rooms;
 /// <remarks>
 /// The declared type of a value decides which members leave the room. An abstract class, a type without members or a type with
 /// <c>[JsonDerivedType]</c> sends the whole value and the name of its type. Any other type sends only its own members.
+/// <para>
+/// A member that one of the instance's hub protocols hides is left out for all readers. One that a protocol writes with a converter of your own
+/// fails the view, unless the view's options convert it too. <c>[JsonInclude]</c> sends either member as it is.
+/// </para>
 /// <para>.NET readers restore fields, private setters and derived types. They cannot create an interface that has members.</para>
 /// <para>A view is written in the room, so a converter knows neither the reader nor its culture. Use the viewer for that.</para>
 /// </remarks>
@@ -56,6 +60,8 @@ public sealed class RoomChange
     /// <summary>The operations, as a JSON array. Characters such as <c>&lt;</c> are escaped, so a text cannot end a script of a page.</summary>
     [DataMember]
     public string Json => field ??= Encoding.UTF8.GetString(JsonText.EscapeMarkup(_utf8).Span);
+
+    internal ReadOnlySpan<byte> Utf8 => _utf8;
 
     /// <summary>Returns <see cref="Json"/>.</summary>
     public override string ToString() => Json;

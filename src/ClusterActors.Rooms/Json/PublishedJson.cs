@@ -9,6 +9,12 @@ namespace ClusterActors.Rooms.Json;
 /// <summary>Writes the values that rooms publish, and their views. See <see cref="RoomOptions.PublishJson"/>. Thread-safe.</summary>
 internal sealed class PublishedJson
 {
+    /// <summary>The levels of JSON that the serializer and SignalR's JSON protocol read by default.</summary>
+    public const int DefaultDepth = 64;
+
+    // A message, its patch and an operation enclose a view. A .NET client closes its connection at a deeper message.
+    private const int ViewDepth = DefaultDepth - 3;
+
     private readonly ValueWriter _writer;
     private readonly ValueReader _reader;
     private readonly JavaScriptEncoder? _encoder;
@@ -16,12 +22,14 @@ internal sealed class PublishedJson
 
     /// <param name="rooms">The options, whose <see cref="RoomOptions.Json"/> must be read-only.</param>
     /// <param name="contracts">Finds derived types.</param>
-    public PublishedJson(RoomOptions rooms, RoomContracts contracts)
+    /// <param name="maxDepth">The levels that a value may have, unless the application has set its own limit.</param>
+    public PublishedJson(RoomOptions rooms, RoomContracts contracts, int maxDepth = ViewDepth)
     {
         var chosen = rooms.PublishJson ?? (rooms.HubJson is { } hub && IsDefault(rooms.Json) ? hub : rooms.Json);
         var written = rooms.InspectPublished is { } inspect ? Inspected(chosen, inspect) : chosen;
-        _writer = new ValueWriter(written, contracts, isExact: rooms.PublishJson is not null);
-        _reader = new ValueReader(chosen, contracts);
+        var limited = chosen.MaxDepth is 0 or DefaultDepth ? new(written) { MaxDepth = maxDepth } : written;
+        _writer = new ValueWriter(limited, contracts, isExact: rooms.PublishJson is not null);
+        _reader = new ValueReader(written, contracts);
         _encoder = chosen.Encoder;
         Options = chosen;
 
@@ -32,7 +40,7 @@ internal sealed class PublishedJson
     /// <summary>The application's options that apply, without the fields and derived types that the writer adds.</summary>
     public JsonSerializerOptions Options { get; }
 
-    /// <summary>Returns a copy of options that shows each contract to a callback.</summary>
+    /// <summary>Returns a copy of options that passes each contract to a modifier.</summary>
     public static JsonSerializerOptions Inspected(JsonSerializerOptions options, Action<JsonTypeInfo> inspect) => new(options)
     {
         TypeInfoResolver = JsonTypeInfoResolver.Combine(options.TypeInfoResolver, new DefaultJsonTypeInfoResolver()).WithAddedModifier(inspect),

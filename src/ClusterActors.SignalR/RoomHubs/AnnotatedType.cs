@@ -32,15 +32,13 @@ internal sealed record AnnotatedType(Type Type, bool IsNullable, AnnotatedType[]
         var declaring = member.DeclaringType!;
         var open = declaring.IsGenericType ? declaring.GetGenericTypeDefinition().GetMemberWithSameMetadataDefinitionAs(member) : member;
         var flags = FlagsIn((open as MethodInfo)?.ReturnParameter.CustomAttributes ?? open.CustomAttributes, "NullableAttribute") ?? DefaultFlagsOf(open);
-        var arguments = owner?.Underlying == declaring ? owner.Arguments : Of(declaring, mayBeNull: true).Arguments;
-        var next = 0;
-
-        // A single flag stands for all parts.
-        return Read(TypeOf(open), TypeOf(member), arguments, () => flags[Math.Min(next++, flags.Length - 1)]);
+        var arguments = (owner?.WithBases().FirstOrDefault(each => each.Underlying == declaring) ?? Of(declaring, mayBeNull: true)).Arguments;
+        return Read(TypeOf(open), TypeOf(member), arguments, flags);
     }
 
     /// <summary>Returns the type of this collection's items, or of this dictionary's values.</summary>
-    public AnnotatedType ItemOf(Type item) => Array.FindLast(Arguments, argument => argument.Type == item) ?? Of(item, mayBeNull: true);
+    public AnnotatedType ItemOf(Type item) =>
+        WithBases().SelectMany(each => Enumerable.Reverse(each.Arguments)).FirstOrDefault(argument => argument.Type == item) ?? Of(item, mayBeNull: true);
 
     /// <summary>Returns a type that is derived from this one. It has the same arguments if it is generic.</summary>
     public AnnotatedType As(Type derived) => derived.GenericTypeArguments.SequenceEqual(Underlying.GenericTypeArguments)
@@ -50,6 +48,14 @@ internal sealed record AnnotatedType(Type Type, bool IsNullable, AnnotatedType[]
     public bool Equals(AnnotatedType? other) => Type == other?.Type && IsNullable == other.IsNullable && Arguments.SequenceEqual(other.Arguments);
 
     public override int GetHashCode() => Type.GetHashCode();
+
+    private static AnnotatedType Read(Type open, Type closed, AnnotatedType[] arguments, byte[] flags)
+    {
+        var next = 0;
+
+        // A single flag stands for all parts.
+        return Read(open, closed, arguments, () => flags[Math.Min(next++, flags.Length - 1)]);
+    }
 
     private static AnnotatedType Read(Type open, Type closed, AnnotatedType[] arguments, Func<byte> nextFlag)
     {
@@ -88,4 +94,16 @@ internal sealed record AnnotatedType(Type Type, bool IsNullable, AnnotatedType[]
             ReadOnlyCollection<CustomAttributeTypedArgument> flags => [.. flags.Select(flag => (byte)flag.Value!)],
             _ => null,
         };
+
+    /// <summary>Returns this type, and then each base class with the arguments that its derived class passes to it.</summary>
+    private IEnumerable<AnnotatedType> WithBases()
+    {
+        var type = this;
+        yield return type;
+        while (type.Underlying.BaseType is { } parent)
+        {
+            var open = type.Underlying.IsGenericType ? type.Underlying.GetGenericTypeDefinition() : type.Underlying;
+            yield return type = Read(open.BaseType!, parent, type.Arguments, FlagsIn(open.CustomAttributes, "NullableAttribute") ?? DefaultFlagsOf(open));
+        }
+    }
 }

@@ -28,6 +28,13 @@ internal sealed class PageContracts
 
     public bool IsInput { get; }
 
+    /// <summary>Whether a member has <c>[JsonIgnore]</c> for reading.</summary>
+    public static bool IsServerOnly(JsonPropertyInfo property) =>
+        (property.AttributeProvider as MemberInfo)?.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition == JsonIgnoreCondition.WhenReading;
+
+    /// <summary>Whether a page can set a member of an input's contract.</summary>
+    public static bool IsRead(JsonPropertyInfo property) => property is not { Get: null, Set: null } && !IsServerOnly(property);
+
     /// <summary>Returns the members of an object, without those of its derived types.</summary>
     public PageMember[] MembersOf(AnnotatedType owner) => _members.GetOrAdd(owner, static (owner, self) => [.. self.FindMembers(owner)], this);
 
@@ -48,12 +55,12 @@ internal sealed class PageContracts
             // The application's modifier can have added a property that has no declaration.
             var declared = property.AttributeProvider is MemberInfo member ? AnnotatedType.Of(member, owner) : null;
             var type = declared?.Type == property.PropertyType ? declared : AnnotatedType.Of(property.PropertyType, mayBeNull: true);
-            if (IsInput && (property.Get is not null || property.Set is not null))
+            if (IsInput && IsRead(property))
             {
                 var isOptional = !property.IsRequired && (type.IsNullable || property.AssociatedParameter is { HasDefaultValue: true });
                 yield return new(property, type with { IsNullable = type.IsNullable && property.IsSetNullable }, isOptional);
             }
-            else if (property.Get is not null)
+            else if (!IsInput && property.Get is not null)
             {
                 yield return new(property, type, MayBeOmitted(property, type));
             }

@@ -21,7 +21,11 @@ public sealed class RoomOffer
     /// An <see cref="IRoomQuery{TReply}"/> is retried without a key, so it stores nothing. It needs <see cref="RoomAccess.Call"/> like any call.
     /// <para>
     /// A page must send each member that is neither nullable nor a constructor parameter with a default value. Unknown members, a null
-    /// that the type does not allow, NaN and undefined values of enums are refused with the code <c>invalid-argument</c>.
+    /// that the type does not allow, NaN, whole numbers from 2^53 and undefined values of enums are refused with the code <c>invalid-argument</c>.
+    /// So is a value that breaks a validation attribute or an <c>IValidatableObject</c> of the input, the call or one of their parts.
+    /// </para>
+    /// <para>
+    /// A computed property and the type's own <c>$type</c> are skipped. A member with a private setter or with <c>[JsonIgnore]</c> for reading is refused.
     /// </para>
     /// </remarks>
     /// <typeparam name="TCall">The call. The page uses the name of this type, or the one in its <see cref="RoomCallAttribute"/>.</typeparam>
@@ -57,8 +61,8 @@ public sealed class RoomOffer
         if (handler is null)
             throw Mistake(subject, "The room has no public method Handle that takes this call and returns its reply.");
         Check(subject, isOffered: _room.Calls.ContainsKey(name), policy);
-        if (Json.WhyUnreadable(typeof(TInput)) is { } problem)
-            throw Mistake(subject, $"{typeof(TInput).Name} cannot be read from JSON. {problem}");
+        if (UnreadableInputs.Describe(typeof(TInput), Json.Input.Options) is { } problem)
+            throw Mistake(subject, problem);
 
         var input = AnnotatedType.Of(typeof(TInput), mayBeNull: false);
         var send = handler.Reply is null ? SendAsync : typeof(RoomOffer).GetMethod(nameof(AskAsync), BindingFlags.NonPublic | BindingFlags.Instance)!
@@ -68,7 +72,7 @@ public sealed class RoomOffer
             policy,
             input,
             handler.Reply is null ? null : ResultOf(handler.Method, handler.Reply),
-            (room, json, caller, key) => send(room, create(Json.Read<TInput>(json, input), caller), key));
+            (room, json, caller, key) => send(room, Json.Reader.ReadCall(json, input, create, caller), key));
         return this;
     }
 

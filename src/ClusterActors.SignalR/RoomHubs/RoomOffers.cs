@@ -24,7 +24,7 @@ public sealed class RoomOffers
         if (services.GetRequiredService<IHubProtocolResolver>().AllProtocols.Any(protocol => protocol.GetType().Name == "NewtonsoftJsonHubProtocol"))
             throw new InvalidOperationException("MapRoomHub needs SignalR's default JSON protocol. Remove AddNewtonsoftJsonProtocol, or write your own hub.");
         _services = services;
-        Json = new PageJson(services.GetRequiredService<IOptions<RoomOptions>>().Value, services.GetServices<RoomClass>());
+        Json = new PageJson(services);
     }
 
     internal PageJson Json { get; }

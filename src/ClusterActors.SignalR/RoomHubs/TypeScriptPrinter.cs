@@ -18,22 +18,37 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
 
     private const string Unknown = "unknown";
 
-    // A short form of RoomClient in clusteractors.d.mts.
+    // RoomClient of clusteractors.d.mts, without the comments. It names no global type but Promise, because an offered type can hide one.
     private const string Client = """
         /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */
         export interface RoomClient {
-          get<T extends keyof Rooms>(type: T, id?: Rooms[T]["id"]): {
-            call<N extends keyof Rooms[T]["calls"]>(name: N, input?: PartOf<Rooms[T]["calls"][N], "input">, options?: object):
-              Promise<PartOf<Rooms[T]["calls"][N], "reply">>;
-            watch(onView: (view: PartOf<Rooms[T], "view">) => void, options?: object): () => void;
-            follow(onEntry: (entry: PartOf<Rooms[T], "entry">, number: number) => void, options?: object): () => void;
-          };
+          get<T extends keyof Rooms>(type: T, ...id: Rooms[T]["id"] extends null ? [] : [id: Rooms[T]["id"]]): RoomClientRef<Rooms[T]>;
         }
+
+        export type RoomClientRef<R extends { calls: object }> = {
+          call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">>): Promise<PartOf<R["calls"][N], "reply">>;
+        } & (R extends { view: infer V } ? {
+          watch(onView: (view: V) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+        } : {}) & (R extends { entry: infer E } ? {
+          follow(onEntry: (entry: E, number: number) => void, options?: {
+            after?: number;
+            last?: number;
+            onReplaced?: (entry: E, number: number) => void;
+            onErased?: (number: number) => void;
+            onTrimmed?: (first: number) => void;
+            onError?: (error: RoomClientError) => void;
+          }): () => void;
+        } : {});
+
+        export type RoomClientArguments<I, O = { timeout?: number; signal?: { readonly aborted: boolean } }> =
+          {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
+
+        export type RoomClientError = globalThis.Error & { statusCode?: number };
 
         export type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;
         """;
 
-    private static readonly string[] Reserved = ["Rooms", "RoomClient", "PartOf", "Promise"];
+    private static readonly string[] Reserved = ["Rooms", "RoomClient", "RoomClientRef", "RoomClientArguments", "RoomClientError", "PartOf", "Promise"];
 
     private readonly Dictionary<(AnnotatedType Type, PageContracts Direction), string> _names = [];
     private readonly SortedDictionary<string, string> _declarations = new(StringComparer.Ordinal);
@@ -84,7 +99,10 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         {
             "integer" when type.Underlying.IsEnum => PrintNumbersOf(type.Underlying),
             "integer" or "number" when direction.IsInput => numbers.HasFlag(JsonNumberHandling.AllowReadingFromString) ? "number | string" : "number",
-            "integer" or "number" => numbers.HasFlag(JsonNumberHandling.WriteAsString) ? "string" : "number",
+            "integer" or "number" when numbers.HasFlag(JsonNumberHandling.WriteAsString) => "string",
+            "number" when type.Underlying != typeof(decimal) && numbers.HasFlag(JsonNumberHandling.AllowNamedFloatingPointLiterals) =>
+                "number | \"NaN\" | \"Infinity\" | \"-Infinity\"",
+            "integer" or "number" => "number",
 
             // Flags without a name for none of them are written as a number when none is set.
             "string" when type.Underlying.IsEnum && !Enum.IsDefined(type.Underlying, Enum.ToObject(type.Underlying, 0)) => "string | 0",
@@ -186,7 +204,8 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         {
             // An interface with members is written as it is declared. Other abstract types have classes that were not found.
             var isKnown = !type.Type.IsAbstract || (type.Type.IsInterface && contract.Properties.Count > 0 && !direction.IsInput);
-            return [isKnown ? Block(MembersOf(type, direction).DefaultIfEmpty("readonly [key: string]: never")) : Unknown];
+            var members = direction.IsInput ? TagsOf(type).Concat(MembersOf(type, direction)) : MembersOf(type, direction);
+            return [isKnown ? Block(members.DefaultIfEmpty("readonly [key: string]: never")) : Unknown];
         }
 
         var hasOwnValues = !type.Type.IsAbstract || polymorphism.UnknownDerivedTypeHandling != JsonUnknownDerivedTypeHandling.FailSerialization;
@@ -194,11 +213,26 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         return polymorphism.DerivedTypes.Concat(hasOwnValues ? [new JsonDerivedType(type.Type)] : [])
             .DistinctBy(derived => derived.DerivedType)
             .Where(derived => !direction.IsInput || derived.TypeDiscriminator is not null || derived.DerivedType == type.Type)
+            .Where(derived => !direction.IsInput || !UnreadableInputs.LacksConstructor(direction.Options.GetTypeInfo(derived.DerivedType)))
             .Select(derived => ContractOf(derived.DerivedType, direction)?.Kind != JsonTypeInfoKind.Object ? Unknown : Block(
             [
                 derived.TypeDiscriminator is { } value ? $"{tag}: {Literal(value)}" : $"{tag}?: undefined",
                 .. MembersOf(type.As(derived.DerivedType), direction),
             ]));
+    }
+
+    /// <summary>Prints the discriminators that an input can have because the server sends them with it.</summary>
+    private IEnumerable<string> TagsOf(AnnotatedType input) => json.Reader.Filter.ShapeOf(input.Underlying).Tags.GroupBy(tag => tag.Name, tag => tag.Value)
+        .Select(values => $"readonly {Key(values.Key)}?: {string.Join(" | ", values.Select(Literal))}");
+
+    /// <summary>Returns the members that a page receives and cannot send back. TypeScript would overlook them in a copy of a view's value.</summary>
+    private IEnumerable<string> RefusedMembersOf(AnnotatedType input)
+    {
+        var shape = json.Reader.Filter.ShapeOf(input.Underlying);
+        return ContractOf(input.Underlying, json.Output) is null
+            ? []
+            : json.Output.MembersOf(input).Where(member => !member.Property.IsExtensionData).Select(member => member.Property.Name)
+                .Where(name => !shape.Members.ContainsKey(name) && !shape.Computed.Contains(name));
     }
 
     private IEnumerable<string> MembersOf(AnnotatedType owner, PageContracts direction)
@@ -217,5 +251,8 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
                 : Print(type, direction, numbers);
             yield return $"readonly {Key(property.Name)}{(isOptional ? "?" : "")}: {printed}";
         }
+
+        foreach (var name in direction.IsInput ? RefusedMembersOf(owner) : [])
+            yield return $"readonly {Key(name)}?: never";
     }
 }

@@ -22,12 +22,27 @@ export type BidInput = {
 
 /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */
 export interface RoomClient {
-  get<T extends keyof Rooms>(type: T, id?: Rooms[T]["id"]): {
-    call<N extends keyof Rooms[T]["calls"]>(name: N, input?: PartOf<Rooms[T]["calls"][N], "input">, options?: object):
-      Promise<PartOf<Rooms[T]["calls"][N], "reply">>;
-    watch(onView: (view: PartOf<Rooms[T], "view">) => void, options?: object): () => void;
-    follow(onEntry: (entry: PartOf<Rooms[T], "entry">, number: number) => void, options?: object): () => void;
-  };
+  get<T extends keyof Rooms>(type: T, ...id: Rooms[T]["id"] extends null ? [] : [id: Rooms[T]["id"]]): RoomClientRef<Rooms[T]>;
 }
+
+export type RoomClientRef<R extends { calls: object }> = {
+  call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">>): Promise<PartOf<R["calls"][N], "reply">>;
+} & (R extends { view: infer V } ? {
+  watch(onView: (view: V) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+} : {}) & (R extends { entry: infer E } ? {
+  follow(onEntry: (entry: E, number: number) => void, options?: {
+    after?: number;
+    last?: number;
+    onReplaced?: (entry: E, number: number) => void;
+    onErased?: (number: number) => void;
+    onTrimmed?: (first: number) => void;
+    onError?: (error: RoomClientError) => void;
+  }): () => void;
+} : {});
+
+export type RoomClientArguments<I, O = { timeout?: number; signal?: { readonly aborted: boolean } }> =
+  {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
+
+export type RoomClientError = globalThis.Error & { statusCode?: number };
 
 export type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;

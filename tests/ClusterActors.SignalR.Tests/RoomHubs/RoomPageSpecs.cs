@@ -21,7 +21,12 @@ public sealed class RoomPageSpecs(Bank bank, JavaScriptClient javaScript) : ICla
         Bank.Offer(offers);
         javaScript.Files.Write("rooms.d.ts", offers.ToTypeScript());
 
-        var compiled = await Tools.RunAsync("tsc", folder, "--strict", "--module", "node16", "--target", "es2022", "page.mts");
+        // The generated file's own RoomClient must find the same mistakes.
+        var page = await File.ReadAllTextAsync(Path.Combine(folder, "page.mts"));
+        Assert.Contains("roomsOf<Rooms>(connection)", page, StringComparison.Ordinal);
+        javaScript.Files.Write("short.mts", page.Replace("roomsOf<Rooms>(connection)", """{} as import("./rooms.js").RoomClient""", StringComparison.Ordinal));
+
+        var compiled = await Tools.RunAsync("tsc", folder, "--strict", "--module", "node16", "--target", "es2022", "page.mts", "short.mts");
         Assert.True(compiled.ExitCode == 0, compiled.Output);
         var (exitCode, output) = await Tools.RunNodeAsync(folder, "page.mjs", bank.App.Urls.Single(), await bank.OpenAsync());
 

@@ -34,7 +34,9 @@ await until(() => notes.size === 0);
 const put: string = await rooms.get("cart").call("Put", { name: "tea" });
 const untyped = await roomsOf(connection).get("account", id).call("Balance");
 await until(() => put === "ann ann tea False" && untyped === 5);
-await rejects(account.call("Freeze"), /^forbidden false/);
+await rejects(account.call("Freeze", {}, { signal: new AbortController().signal }), /^forbidden false/);
+await rejects(account.call("Deposit", { amount: NaN }), /^invalid-argument false account\.Deposit: .*\.amount is NaN/);
+await rejects(account.call("Strike", { number: 2 ** 53 }), /^invalid-argument false .*\$\.number\. JavaScript/);
 
 // @ts-expect-error: the call is not offered
 await rejects(account.call("Open"), /^not-offered false The server does not offer the call 'Open' of the room account\.$/);
@@ -58,6 +60,14 @@ await rejects(new Promise((_, onError) => rooms.get("lobby", "back").watch(() =>
 await rejects(new Promise((_, onError) => rooms.get("cart").watch(() => { }, { onError })), /\(not-offered\)$/);
 // @ts-expect-error: the view has no such member
 account.watch(view => view.price);
+// @ts-expect-error: the history is not offered
+await rejects(new Promise((_, onError) => rooms.get("lobby", "main").follow(() => { }, { onError })), /\(not-offered\)$/);
+// @ts-expect-error: the option has another name
+account.follow(() => { }, { newest: 20 });
+// @ts-expect-error: the entry has no such member
+account.follow(() => { }, { onReplaced: line => line.price });
+// @ts-expect-error: the option has another type
+await rejects(account.call("Balance", {}, { timeout: "1" }), /The timeout is 1/);
 
 await connection.stop();
 console.log("all specs passed");

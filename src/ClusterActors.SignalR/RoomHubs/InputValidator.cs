@@ -1,0 +1,152 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.ComponentModel.DataAnnotations;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Json;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ClusterActors.SignalR.RoomHubs;
+
+/// <summary>Enforces the validation attributes and the <see cref="IValidatableObject"/> of a value and of all its parts. Thread-safe.</summary>
+/// <remarks>
+/// <see cref="Validator"/> alone sees neither nested values nor the attributes of a record's parameters. This uses reflection, because
+/// a call that an offer's function has created needs no contract for pages.
+/// </remarks>
+/// <param name="naming">Gives members the names that a page knows.</param>
+/// <param name="services">The services of the application.</param>
+internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider services)
+{
+    /// <summary>A property or a field. The parts of a computed one are not visited, because they can be endless.</summary>
+    private sealed record Member(string Name, string Path, string DisplayName, Func<object, object?> Get, ValidationAttribute[] Rules, bool HasParts);
+
+    /// <summary>What to check in the values of a type. <c>Default</c> is that of a struct, which need not be enumerable.</summary>
+    private sealed record Plan(Member[] Members, ValidationAttribute[] Rules, bool HasItems, object? Default);
+
+    /// <summary>The state of one validation. It has a scope only if a rule asks for a service.</summary>
+    private sealed class Visit(IServiceProvider services) : IServiceProvider, IDisposable
+    {
+        private IServiceScope? _scope;
+
+        public HashSet<object> Seen => field ??= new(ReferenceEqualityComparer.Instance);
+
+        public object? GetService(Type serviceType) => (_scope ??= services.CreateScope()).ServiceProvider.GetService(serviceType);
+
+        public void Dispose() => _scope?.Dispose();
+    }
+
+    private const string Invalid = "The value is not valid.";
+
+    private readonly ConcurrentDictionary<Type, Plan?> _plans = new();
+
+    /// <summary>Returns the first rule that a value breaks. It throws what a rule throws.</summary>
+    public InputFault? FindFault(object? value)
+    {
+        using var visit = new Visit(services);
+        return FindFault(value, visit);
+    }
+
+    private static bool IsLeaf(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var kind
+        && (kind.IsEnum || kind == typeof(string) || kind == typeof(byte[]) || (RoomContracts.IsFramework(kind) && kind.IsValueType && !kind.IsGenericType));
+
+    // A derived record passes its parameter on to the base that has the attributes.
+    private static IEnumerable<ParameterInfo> ParametersOf(Type? type, string name) => type is null
+        ? []
+        : type.GetConstructors(RoomContracts.Declared).SelectMany(constructor => constructor.GetParameters())
+            .Where(parameter => name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)).Concat(ParametersOf(type.BaseType, name));
+
+    private static InputFault? Check(object? value, ValidationAttribute[] rules, ValidationContext context)
+    {
+        List<ValidationResult> broken = [];
+        try
+        {
+            return Validator.TryValidateValue(value, context, broken, rules) ? null : new("", broken[0].ErrorMessage ?? Invalid);
+        }
+        catch (OverflowException)
+        {
+            // A range converts the value to the type of its limits.
+            return new("", "The number is out of range.");
+        }
+    }
+
+    private Plan? PlanOf(Type type)
+    {
+        var hasItems = type.IsAssignableTo(typeof(IEnumerable));
+
+        // Of the other types of .NET, only tuples and pairs hold values of the application.
+        var hasMembers = !RoomContracts.IsFramework(type) || type.IsAssignableTo(typeof(ITuple)) || type.Name == typeof(KeyValuePair<,>).Name;
+        if (IsLeaf(type) || !(hasItems || hasMembers))
+            return null;
+        return new(
+            hasMembers ? [.. MembersOf(type)] : [],
+            [.. type.GetCustomAttributes<ValidationAttribute>()],
+            hasItems,
+            hasItems && type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null);
+    }
+
+    private IEnumerable<Member> MembersOf(Type type)
+    {
+        foreach (var member in type.GetMembers(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic))
+        {
+            var (memberType, isPublic, isStored) = member switch
+            {
+                PropertyInfo { GetMethod: { } getter } property when getter.GetParameters() is [] =>
+                    (property.PropertyType, getter.IsPublic, property.CanWrite || RoomContracts.FieldOf(property) is not null || RoomContracts.IsFramework(type)),
+                FieldInfo data => (data.FieldType, data.IsPublic, true),
+                _ => (null, false, false),
+            };
+
+            // A page cannot correct a member that it cannot set.
+            if (memberType is null || !(isPublic || member.IsDefined(typeof(JsonIncludeAttribute)))
+                || member.GetCustomAttribute<JsonIgnoreAttribute>()?.Condition is JsonIgnoreCondition.Always or JsonIgnoreCondition.WhenReading)
+            {
+                continue;
+            }
+
+            Attribute[] attributes = [.. member.GetCustomAttributes(), .. ParametersOf(type, member.Name).SelectMany(each => each.GetCustomAttributes())];
+            ValidationAttribute[] rules = [.. attributes.OfType<ValidationAttribute>()];
+            var hasParts = isStored && !IsLeaf(memberType);
+            if (hasParts || rules.Length > 0)
+            {
+                yield return new(
+                    member.Name,
+                    $".{member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? naming?.ConvertName(member.Name) ?? member.Name}",
+                    attributes.OfType<DisplayAttribute>().FirstOrDefault()?.GetName() ?? member.Name,
+                    member is FieldInfo field ? field.GetValue : ((PropertyInfo)member).GetValue,
+                    rules,
+                    hasParts);
+            }
+        }
+    }
+
+    private InputFault? FindFault(object? value, Visit visit)
+    {
+        if (value is null || _plans.GetOrAdd(value.GetType(), static (type, self) => self.PlanOf(type), this) is not { } plan || !visit.Seen.Add(value))
+            return null;
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        foreach (var member in plan.Members)
+        {
+            var part = member.Get(value);
+            var fault = member.Rules is [] ? null : Check(part, member.Rules, new(value, member.DisplayName, visit, items: null) { MemberName = member.Name });
+            if ((fault ?? (member.HasParts ? FindFault(part, visit) : null)) is { } found)
+                return found.Under(member.Path);
+        }
+
+        if (plan.HasItems && !value.Equals(plan.Default))
+        {
+            foreach (var item in (value as IDictionary)?.Values ?? (IEnumerable)value)
+            {
+                if (FindFault(item, visit) is { } found)
+                    return found.Under("[*]");
+            }
+        }
+
+        // As in ASP.NET Core, the rules of a whole object can rely on valid members.
+        if (plan.Rules is not [] && Check(value, plan.Rules, new(value, visit, items: null)) is { } ofWhole)
+            return ofWhole;
+        var broken = (value as IValidatableObject)?.Validate(new(value, visit, items: null))?.FirstOrDefault(result => result != ValidationResult.Success);
+        return broken is null ? null : new("", broken.ErrorMessage ?? Invalid);
+    }
+}
