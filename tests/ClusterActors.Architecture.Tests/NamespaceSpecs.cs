@@ -7,9 +7,14 @@ public class NamespaceSpecs
     [Fact]
     public void Internal_types_have_the_namespace_of_their_project_and_folder()
     {
-        var named = Assemblies.Product.Where(type => type.IsPublic).Select(type => type.FullName).Concat(ReleasedInternals.Types);
+        // Akka's settings name the forwarded types and the scheduler.
+        var named = Assemblies.Product.Where(type => type.IsPublic).Select(type => type.FullName)
+            .Concat(Assemblies.ModuleOf("ClusterActors.Actors").ExportedTypes.Select(type => type.FullName))
+            .Append("ClusterActors.Actors.Hosting.SleepingScheduler");
 
-        Assert.Empty(NamespaceRule.Violations(SourceTree.Files, named.Select(name => name.Split('`')[0]).ToHashSet()));
+        var violations = NamespaceRule.Violations(SourceTree.Files, named.Select(name => name.Split('`')[0]).ToHashSet());
+
+        Assert.True(violations.Count == 0, string.Join('\n', violations));
     }
 
     [Fact]
