@@ -22,10 +22,12 @@ namespace ClusterActors.Rooms;
 public interface IRoomView<out TView>
 {
     /// <summary>
-    /// Returns what a viewer sees. While there are watchers, it runs once for each distinct viewer after each call, alarm and timer.
+    /// Returns what a viewer sees. While there are watchers, it runs once for each distinct viewer after each call, alarm and timer
+    /// that can have changed the room.
     /// If its code never uses the viewer, one run may serve all. The result leaves when the changes before it are durable.
     /// </summary>
-    /// <remarks>It can read the state and the room's fields, and cannot change the room. If it throws or refuses, the viewer's watches end.</remarks>
+    /// <remarks>It can read the state and the room's fields, and cannot change the room. If it throws or refuses, the viewer's watches end.
+    /// If it changes the state in place, that is undone, and all watches end.</remarks>
     /// <param name="viewer">What the server has passed to the watch, such as a user's name.</param>
     TView View(string? viewer);
 }
