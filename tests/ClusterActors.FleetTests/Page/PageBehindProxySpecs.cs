@@ -28,7 +28,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
         var (http, port) = (FreePort.Next(), FreePort.Next());
         await using var node = await NodeProcess.RunAsync(
             "node=first", "clustersPort=0", "clustersServer=[]", "port=[0]", $"http.port={http}", $"http.publicNames=[{Name}]",
-            $"security.secretFile=\"{_files.Write("secret", Secret)}\"", "security.trustedProxies=[127.0.0.1 x-forwarded-for]");
+            $"security.secretFile=\"{_files.Write("secret", Secret)}\"", "security.trustedProxies=[127.0.0.1 x-forwarded-for]", "security.anonymousView=on");
         await Fleet.SeesAsync(node.Manager, "first", ServerState.Up);
         var location = isDocumented
             ? DocumentedLocation().Match(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operate/dashboard.md"))).Value
