@@ -41,6 +41,9 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     /// <summary>Whether messages wait for the first complete list of workers.</summary>
     public bool AwaitsList => !discovery.WasComplete && _undiscovered is { IsEmpty: false };
 
+    /// <summary>The queue of which each worker that is discovered now gets a copy; <see langword="null"/> if the list is current.</summary>
+    public ExchangeQueue? Undiscovered => _undiscovered;
+
     /// <summary>Finds the link to a server.</summary>
     public WorkerLink? Find(string to) => _links.GetValueOrDefault(to);
 

@@ -22,6 +22,7 @@ internal sealed class GroupFleet
     private static readonly TimeSpan OldWorkerTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<string, GroupPeer> _peers = new(StringComparer.Ordinal);
+    private readonly UndiscoveredSends _sent = new();
     private readonly GroupsSettings _settings;
     private readonly LinkOptions _options;
     private readonly WorkerRoster _roster;
@@ -44,13 +45,18 @@ internal sealed class GroupFleet
             link.Queue.IsPaused = true;
             foreach (var batch in link.Queue.Unconfirmed.Cast<GroupBatch>())
                 batch.Narrow(link.To);
-            _peers[link.To] = new GroupPeer(link, new InterestSender(own, groupsPerRequest)) { ConfirmedAt = options.Now() };
+            var peer = new GroupPeer(link, new InterestSender(own, groupsPerRequest), _sent.MissedWith(roster.Undiscovered)) { ConfirmedAt = options.Now() };
+            _peers[link.To] = peer;
+            Discovered?.Invoke(peer);
         };
         roster.Removed += link => _peers.Remove(link.To);
 
         // The worker may come back as a new process with other groups.
         links.Disconnected += link => Find(link.To)?.ForgetInterest();
     }
+
+    /// <summary>Raised when a worker has become one of the <see cref="Peers"/>.</summary>
+    public event Action<GroupPeer>? Discovered;
 
     /// <summary>The other workers.</summary>
     public Dictionary<string, GroupPeer>.ValueCollection Peers => _peers.Values;
@@ -72,9 +78,10 @@ internal sealed class GroupFleet
     {
         if (_settings.IsAlone)
             return;
-        if (_roster.BeginSend(now) is { } undiscovered)
+        var (group, undiscovered) = (GroupCodec.Hash(message.Group), _roster.BeginSend(now));
+        if (undiscovered is not null)
             GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
-        var group = GroupCodec.Hash(message.Group);
+        _sent.Add(group, undiscovered, now);
         var keeper = message.Id.Length > 0 ? FindKeeper(group, now) : null;
         foreach (var peer in _peers.Values)
         {

@@ -6,17 +6,14 @@ namespace ClusterActors.Worker.Groups;
 /// <summary>Another worker of the fleet: which groups it wants, and what it knows of the groups here. Used by one actor.</summary>
 /// <param name="link">The link to it.</param>
 /// <param name="sender">Tells it which groups are wanted here.</param>
-internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
+/// <param name="withheld">The messages that were sent before it was known, and that it will not get.</param>
+internal sealed class GroupPeer(WorkerLink link, InterestSender sender, SendTimes withheld)
 {
-    // Groups that share a slot can cause a gap notice too many, never one too few.
-    private const int WithheldSlots = 2048;
-
     // A list that has not been renewed for three heartbeats is out of date.
     private static readonly TimeSpan InterestLifetime = 3 * GroupFleet.HeartbeatInterval;
 
     private readonly PeerInterest _interest = new();
     private readonly Dictionary<ulong, int> _pinned = [];
-    private TimeSpan[]? _withheldAt;
     private TimeSpan _lastReceivedAt;
 
     /// <summary>Its node id.</summary>
@@ -78,29 +75,18 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender)
     }
 
     /// <summary>Records that a message of a group was not sent to it.</summary>
-    public void Withhold(ulong group, TimeSpan now)
-    {
-        if (_withheldAt is null)
-            Array.Fill(_withheldAt = new TimeSpan[WithheldSlots], TimeSpan.MinValue);
-        _withheldAt[group % WithheldSlots] = now;
-    }
+    public void Withhold(ulong group, TimeSpan now) => withheld.Add(group, now);
 
     /// <summary>Notes in a message how long ago one of its group was last withheld, so that a gap is known before the message is delivered.</summary>
     public GroupMessage WithWithheldAge(GroupMessage message, ulong group, TimeSpan now) =>
-        _withheldAt?[group % WithheldSlots] is { } at && at != TimeSpan.MinValue
-            ? message with { Age = WireAge.Of(now - at + LateJoins.AgeOffset) }
-            : message;
+        withheld.LastOf(group) is { } at ? message with { Age = WireAge.Of(now - at + LateJoins.AgeOffset) } : message;
 
     /// <summary>Finds the groups of a question for which messages were withheld.</summary>
     public GroupContent.Gap FindWithheld(GroupContent.Withheld question, TimeSpan now)
     {
         var since = now - TimeSpan.FromMilliseconds(question.Age);
-        return _withheldAt is not { } times
-            ? new GroupContent.Gap(question.Age, IsAll: false, [])
-            : new GroupContent.Gap(
-                question.Age,
-                question.IsAll && times.Any(time => time >= since),
-                [.. question.Groups.Where(group => times[group % WithheldSlots] >= since)]);
+        return new GroupContent.Gap(
+            question.Age, question.IsAll && withheld.Last >= since, [.. question.Groups.Where(group => withheld.LastOf(group) >= since)]);
     }
 }
 

@@ -76,6 +76,7 @@ internal sealed class GroupsActor : PartActor
         _watches = new MemberWatches(_interest, _fleet, _publisher, options.Now, Self);
         _storeNotices = new StoreNotices(_interest, _fleet, _publisher);
         _links.Disconnected += _ => _watches.Check(hasLostLink: true);
+        _fleet.Discovered += peer => _publisher.Discover(peer, _groups.Values);
         _publisher.GapFound += HandleGap;
         _publisher.PeerSilent += _messageHistory.InvalidateAll;
         _links.Disconnected += _ => _messageHistory.InvalidateAll();

@@ -145,6 +145,18 @@ internal sealed class InterestPublisher
         GapFound?.Invoke(peer.Node, new GroupContent.Gap(WireAge.Of(_options.Now() - late.Since), IsAll: false, [group]));
     }
 
+    /// <summary>A worker has appeared that the completed joins did not wait for. Once it knows the groups, it is asked what they have missed.</summary>
+    public void Discover(GroupPeer peer, IReadOnlyCollection<LocalGroup> groups)
+    {
+        if (groups.Min(group => group.JoinedAt) is not { } since)
+            return;
+        foreach (var group in groups)
+        {
+            if (group.JoinedAt is { } joinedAt)
+                AddLateJoin(peer, group, since, joinedAt);
+        }
+    }
+
     /// <summary>Records that the last member has left a group.</summary>
     public void Forget(LocalGroup group)
     {
@@ -228,14 +240,20 @@ internal sealed class InterestPublisher
             if (group is null || !HasNotConfirmed(peer, group))
                 continue;
             MarkSilent(peer);
-            peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_settings.MaxBytes));
-            peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
-            peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
-            if (!group.IsEmpty)
-                peer.LateJoins.JoinedAt.TryAdd(group.Name, _options.Now());
+            AddLateJoin(peer, group, peer.ConfirmedAt, _options.Now());
         }
 
+        group?.JoinedAt ??= _options.Now();
         callback();
+    }
+
+    private void AddLateJoin(GroupPeer peer, LocalGroup group, TimeSpan since, TimeSpan joinedAt)
+    {
+        peer.LateJoins ??= new LateJoins(since, new GroupSet(_settings.MaxBytes));
+        peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
+        peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
+        if (!group.IsEmpty)
+            peer.LateJoins.JoinedAt.TryAdd(group.Name, joinedAt);
     }
 
     private void MarkSilent(GroupPeer peer)

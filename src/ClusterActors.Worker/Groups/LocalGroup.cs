@@ -21,6 +21,9 @@ internal sealed class LocalGroup(string name, long wantedSince, TimeSpan created
     /// <summary>When its first member joined.</summary>
     public TimeSpan CreatedAt => createdAt;
 
+    /// <summary>When the first join completed; <see langword="null"/> while that waits for the other workers.</summary>
+    public TimeSpan? JoinedAt { get; set; }
+
     /// <summary>Where its members are.</summary>
     public ImmutableArray<LaneMembers> Lanes { get; private set; } = [];
 

@@ -25,12 +25,12 @@ internal sealed class RelayedFleet(TestNode manager, string hocon) : IAsyncDispo
         return fleet;
     }
 
-    public async Task<RelayedWorker> AddAsync(string name, int clusterPort = 0)
+    public async Task<RelayedWorker> AddAsync(string name, int clusterPort = 0, string settings = "")
     {
         var handler = new RoomsHandler();
         var node = await TestNode.StartWorkerAsync(
             [manager.ClusterPort],
-            $"node = {name}, clustersHost = \"{LinkRelay.Host}\", clustersPort = {clusterPort}, worker {{ threads = 1, readerWriters = 1 }}\n{hocon}",
+            $"node = {name}, clustersHost = \"{LinkRelay.Host}\", clustersPort = {clusterPort}, worker {{ threads = 1, readerWriters = 1 }}\n{hocon}\n{settings}",
             handler);
         _workers.Add(new RelayedWorker(node, handler));
         return _workers[^1];
