@@ -10,6 +10,9 @@ internal static class NodeFolder
 
     public const int MaxNodeLength = 64;
 
+    /// <summary>The file that a running node locks.</summary>
+    public const string LockName = "lock";
+
     // Windows reserves these names for devices, with or without an extension.
     private static readonly HashSet<string> Devices = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -24,6 +27,27 @@ internal static class NodeFolder
 
     /// <summary>Whether a node's directory exists, which means that it has run here before.</summary>
     public static bool Exists(string dataDirectory, string node) => dataDirectory.Length > 0 && Directory.Exists(PathOf(dataDirectory, node, ""));
+
+    /// <summary>Returns the ids of the nodes that have stored something in a data directory. One whose directory cannot be read counts.</summary>
+    public static IEnumerable<string> NodesWithData(string dataDirectory) => !Directory.Exists(dataDirectory)
+        ? []
+        : new DirectoryInfo(dataDirectory).EnumerateDirectories("*", new EnumerationOptions { AttributesToSkip = 0 })
+            .Select(folder => NodeOf(folder.Name))
+            .Where(node => IsNode(node) && HasData(dataDirectory, node))
+            .Order(StringComparer.Ordinal);
+
+    /// <summary>Whether a node's directory has more than its lock, or cannot be read.</summary>
+    public static bool HasData(string dataDirectory, string node)
+    {
+        try
+        {
+            return Directory.EnumerateFileSystemEntries(PathOf(dataDirectory, node, "")).Any(entry => Path.GetFileName(entry) != LockName);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return Exists(dataDirectory, node);
+        }
+    }
 
     /// <summary>Returns the directory name. It is unique, because ids contain no <c>%</c>.</summary>
     public static string NameOf(string node)

@@ -77,22 +77,14 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
             _log.LogInformation(
                 "ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
-        else if (settings.Node != ApplicationSettings.SingleNode && NodeFolder.Exists(settings.DataDirectory, ApplicationSettings.SingleNode))
-            _log.LogWarning(
-                "The fleet does not use the data that this application stored as a single instance, in {Directory}",
-                Path.Combine(settings.DataDirectory, ApplicationSettings.SingleNode));
         if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
             HideFromGit(settings.DataDirectory);
-        if (!RuntimeFeature.LocksAtStartup(node) || RuntimeFeature.TryLockFolder(node) is not { } obstacle)
-            return;
-
-        _log.LogInformation("ClusterActors waits for up to {Seconds} s, because {Reason}", LockTimeout.TotalSeconds, obstacle);
-        for (var begun = Stopwatch.GetTimestamp(); RuntimeFeature.TryLockFolder(node) is not null;)
-        {
-            if (Stopwatch.GetElapsedTime(begun) > LockTimeout)
-                throw new StartupException($"The node cannot start, because {obstacle}. Stop it, or give this instance another id (node) or dataDirectory.");
-            await Task.Delay(LockInterval, cancellation).ConfigureAwait(false);
-        }
+        if (settings is { ClustersSwitch: true, PostgreSql.IsOn: false })
+            await WaitAsync(() => TryMoveSingleFolder(settings), cancellation).ConfigureAwait(false);
+        if (settings is { ClustersSwitch: true, Node: not ApplicationSettings.SingleNode } && HasSingleFolder(settings))
+            _log.LogWarning("The fleet does not use the data that this application stored as a single instance, in {Directory}", SingleFolderOf(settings));
+        if (RuntimeFeature.LocksAtStartup(node))
+            await WaitAsync(() => RuntimeFeature.TryLockFolder(node), cancellation).ConfigureAwait(false);
     }
 
     public void Dispose()
@@ -107,6 +99,50 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         }
 
         _temporary = null;
+    }
+
+    private static bool HasSingleFolder(NodeSettings settings) => NodeFolder.HasData(settings.DataDirectory, ApplicationSettings.SingleNode);
+
+    private static string SingleFolderOf(NodeSettings settings) => NodeFolder.PathOf(settings.DataDirectory, ApplicationSettings.SingleNode, "");
+
+    /// <summary>Repeats an attempt until it returns no obstacle.</summary>
+    private async Task WaitAsync(Func<string?> attempt, CancellationToken cancellation)
+    {
+        if (attempt() is not { } obstacle)
+            return;
+        _log.LogInformation("ClusterActors waits for up to {Seconds} s, because {Reason}", LockTimeout.TotalSeconds, obstacle);
+        for (var begun = Stopwatch.GetTimestamp(); attempt() is not null;)
+        {
+            if (Stopwatch.GetElapsedTime(begun) > LockTimeout)
+                throw new StartupException($"The node cannot start, because {obstacle}. Stop it, or give this instance another id (node) or dataDirectory.");
+            await Task.Delay(LockInterval, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>
+    /// Gives a new instance of a fleet the data of the single instance. It cannot take that id instead, because each machine may have such a
+    /// folder. Returns what it must wait for, or null.
+    /// </summary>
+    private string? TryMoveSingleFolder(NodeSettings settings)
+    {
+        if (NodeFolder.Exists(settings.DataDirectory, settings.Node) || !HasSingleFolder(settings))
+            return null;
+        var (from, to) = (SingleFolderOf(settings), NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""));
+        if (NodeFolderLock.IsHeld(settings.DataDirectory, ApplicationSettings.SingleNode))
+            return $"another process uses {from}";
+        try
+        {
+            Directory.Move(from, to);
+            _log.LogInformation("The data of the single instance joins the fleet. It was moved from {From} to {To}", from, to);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // Another instance on this machine may have been faster.
+            if (HasSingleFolder(settings))
+                throw new StartupException($"The data of the single instance cannot be moved from {from} to {to}: {failure.Message}");
+        }
+
+        return null;
     }
 
     private LoadedConfiguration LoadSettings()

@@ -83,13 +83,6 @@ public static class ConfigurationSummary
             warnings.Add("No client port is configured. Clients cannot connect until a manager opens one (action 7).");
         }
 
-        if (settings is { ClustersSwitch: true, FormerNode: { } former })
-        {
-            warnings.Add(
-                $"This node is new and has the id {settings.Node}. Version 0.5 would have used {former}. If it had that id and lost its disk, "
-                + "set node to the old id to restore its data from the replicas.");
-        }
-
         var named = settings.Changed.Any(change => change.Key == "node");
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: false } && !named && settings.ClustersPort == 0 && settings.Ports.All(port => port == 0))
         {

@@ -39,12 +39,7 @@ internal static class MachineNames
         return Cut(readable, $"-{HashOf(machine)}{suffix}").TrimStart('-');
     }
 
-    /// <summary>The id in version 0.5, which cut the name at the first dot and replaced invalid characters with dashes.</summary>
-    public static string FormerIdOf(string machine, int port) => Cut(Plain(machine.Split('.')[0]), Suffix(port));
-
     private static string Plain(string machine) => string.Concat(machine.Select(character => NodeFolder.IsNodeCharacter(character) ? character : '-'));
-
-    private static string Suffix(int port) => string.Create(CultureInfo.InvariantCulture, $"-{port}");
 
     private static string Cut(string name, string suffix) => name[..Math.Min(name.Length, NodeFolder.MaxNodeLength - suffix.Length)] + suffix;
 

@@ -10,14 +10,13 @@ public sealed record NodeSettings
 {
     /// <summary>
     /// The node id, stable across restarts: 1-64 characters of <c>A-Z a-z 0-9 . _ : -</c>. Key <c>node</c>. The default is the
-    /// machine name with <c>clustersPort</c>, or with the first client port if there is no cluster port.
+    /// machine name with <c>clustersPort</c>, or with the first client port if there is no cluster port. A node that has run
+    /// before keeps the id of its folder in <see cref="DataDirectory"/>.
     /// </summary>
     public required string Node { get; init; }
 
-    /// <summary>
-    /// The id in version 0.5, if it differs from <see cref="Node"/> and neither has a directory; otherwise null.
-    /// </summary>
-    internal string? FormerNode { get; init; }
+    /// <summary>For a new node without the setting <c>node</c>, the ids in its data directory that may be its own.</summary>
+    internal IReadOnlyList<string> DoubtfulNodes { get; init; } = [];
 
     /// <summary>The IP address or DNS name that is advertised to other nodes and to clients. Key <c>host</c>.</summary>
     public required string Host { get; init; }

@@ -74,11 +74,13 @@ internal static class NodeSettingsReader
         settings.Worker.Limits.Check(reader, settings.Connection.MaxMessageBytes);
         if (settings.RunsWorker)
             settings.Tokens.CheckForWorker(reader.Section("tokens"));
-        var (node, former) = settings.Node.Length > 0 ? (settings.Node, null) : DefaultNode(settings, machineName);
+        var (node, doubtful) = settings.Node.Length > 0
+            ? (settings.Node, [])
+            : DefaultNode.Of(settings, machineName, hasDefaultPort: !journal.Changed.Any(change => change.Key == "port"));
         return settings with
         {
             Node = node,
-            FormerNode = former,
+            DoubtfulNodes = doubtful,
             ClustersHost = settings.ClustersHost.Length > 0 ? settings.ClustersHost : settings.Host,
             Changed = journal.Changed,
             Unused = journal.Unused,
@@ -134,17 +136,4 @@ internal static class NodeSettingsReader
 
     private static bool IsPath(string text) =>
         !string.IsNullOrWhiteSpace(text) && text.IndexOfAny(Path.GetInvalidPathChars()) < 0 && !text.Any(char.IsControl);
-
-    /// <summary>
-    /// Returns the default id. An existing node keeps the id of its directory, because its data, votes and replicas use it.
-    /// </summary>
-    private static (string Node, string? Former) DefaultNode(NodeSettings settings, string machineName)
-    {
-        var ports = settings.ClustersSwitch ? settings.Ports.Prepend(settings.ClustersPort) : settings.Ports;
-        var port = ports.FirstOrDefault(port => port > 0);
-        var (node, former) = (MachineNames.IdOf(machineName, port), MachineNames.FormerIdOf(machineName, port));
-        if (node == former || NodeFolder.Exists(settings.DataDirectory, node))
-            return (node, null);
-        return NodeFolder.Exists(settings.DataDirectory, former) ? (former, null) : (node, former);
-    }
 }

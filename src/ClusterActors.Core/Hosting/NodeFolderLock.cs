@@ -16,8 +16,6 @@ namespace ClusterActors.Core.Hosting;
 /// </remarks>
 internal sealed partial class NodeFolderLock : IDisposable
 {
-    private const string Name = "lock";
-
     // <sys/file.h>, the same on Linux and macOS; "would block" has another number on each.
     private const int Exclusive = 2;
     private const int NonBlocking = 4;
@@ -40,7 +38,7 @@ internal sealed partial class NodeFolderLock : IDisposable
     /// <summary>Like <see cref="Acquire"/>, but returns null if another process has the lock.</summary>
     public static NodeFolderLock? TryAcquire(string dataDirectory, string node, ILoggingAdapter log)
     {
-        var path = NodeFolder.PathOf(dataDirectory, node, Name);
+        var path = NodeFolder.PathOf(dataDirectory, node, NodeFolder.LockName);
         var directory = Path.GetDirectoryName(path)!;
         FileStream? file = null;
         try
@@ -67,6 +65,20 @@ internal sealed partial class NodeFolderLock : IDisposable
                 directory,
                 directory);
         return new NodeFolderLock(file);
+    }
+
+    /// <summary>Whether a process has locked a node's directory. It creates no file.</summary>
+    public static bool IsHeld(string dataDirectory, string node)
+    {
+        try
+        {
+            using var file = new FileStream(NodeFolder.PathOf(dataDirectory, node, NodeFolder.LockName), FileMode.Open, FileAccess.Read, FileShare.None);
+            return !OperatingSystem.IsWindows() && Lock(file.SafeFileHandle, Exclusive | NonBlocking) != 0;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return failure.HResult is LinuxWouldBlock or MacWouldBlock or WindowsSharingViolation;
+        }
     }
 
     /// <inheritdoc/>

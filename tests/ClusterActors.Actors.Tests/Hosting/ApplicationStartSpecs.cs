@@ -65,6 +65,25 @@ public sealed class ApplicationStartSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_single_instance_that_joins_a_fleet_brings_its_data_once_its_previous_process_has_stopped()
+    {
+        using var single = Build();
+        await single.StartAsync().WaitAsync(Eventually.Limit);
+        await StoreOf(single).AddAsync("visits", 1);
+        using var member = Build(options => options.Set("clustersSwitch", "1").Set("akkaMember", "off").Set("clustersPort", "0").Set("clustersServer", ""));
+
+        var starting = member.StartAsync();
+        await StoreOf(single).AddAsync("visits", 1);
+        await single.StopAsync();
+        await starting.WaitAsync(Eventually.Limit);
+
+        Assert.Equal(3, await StoreOf(member).AddAsync("visits", 1));
+        Assert.NotEqual("app", NodeRegistration.NodeOf(member.Services).Settings.Node);
+        await member.StopAsync();
+    }
+
+    [Fact]
     public async Task An_instance_of_a_fleet_starts_when_its_folder_is_released()
     {
         using var host = Build(JoinAbsentFleet);

@@ -83,12 +83,9 @@ public class NodeSettingsSpecs
             string[] sets = [$"dataDirectory={files.Root}"];
             var fresh = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;
             Assert.NotEqual(before, fresh.Node);
-            Assert.Contains(ConfigurationSummary.Warnings(fresh), warning => warning.Contains($"would have used {before}.", StringComparison.Ordinal));
 
-            Directory.CreateDirectory(Path.Combine(files.Root, before));
-            var upgraded = ConfigurationLoader.Load(null, sets, _ => null, machine).Settings;
-            Assert.Equal(before, upgraded.Node);
-            Assert.DoesNotContain(ConfigurationSummary.Warnings(upgraded), warning => warning.Contains(before, StringComparison.Ordinal));
+            Directory.CreateDirectory(Path.Combine(files.Root, before, "origin"));
+            Assert.Equal(before, ConfigurationLoader.Load(null, sets, _ => null, machine).Settings.Node);
 
             // Both are there: somebody gave it the new one already.
             Directory.CreateDirectory(Path.Combine(files.Root, fresh.Node));
