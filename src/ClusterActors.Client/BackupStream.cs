@@ -38,7 +38,7 @@ internal sealed class BackupStream : IAsyncDisposable
                     ? new BackupStream(worker, connection, time) { CanPause = answer.Reply.Find("pause") == "1" }
                     : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}")
                     {
-                        Status = answer.Reply.Code == FailureCode.NotAuthorized ? (int)HttpStatusCode.Forbidden : null,
+                        Status = (int?)StatusOf(answer.Reply.Code),
                     };
             }
             catch
@@ -84,6 +84,13 @@ internal sealed class BackupStream : IAsyncDisposable
 
         await _connection.DisposeAsync().ConfigureAwait(false);
     }
+
+    private static HttpStatusCode? StatusOf(string? code) => code switch
+    {
+        FailureCode.NotAuthorized => HttpStatusCode.Forbidden,
+        FailureCode.BadRequest => HttpStatusCode.BadRequest,
+        _ => null,
+    };
 
     private static async Task<T> WithinAsync<T>(
         ServerAddress worker, TimeSpan timeout, TimeProvider time, Func<CancellationToken, Task<T>> ask, CancellationToken cancellation)

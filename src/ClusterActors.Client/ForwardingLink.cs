@@ -6,7 +6,7 @@ namespace ClusterActors.Client;
 
 /// <summary>
 /// Sends batches of requests to the fleet store through the cluster port of any worker, which routes them (PROTOCOL.md section
-/// 4.14). It needs operator access. Calls must not overlap.
+/// 4.14), or to a local store through that of its primary. It needs operator access. Calls must not overlap.
 /// </summary>
 internal sealed class ForwardingLink : IAsyncDisposable
 {
@@ -21,12 +21,12 @@ internal sealed class ForwardingLink : IAsyncDisposable
 
     private ForwardingLink(BackupStream stream, TimeSpan timeout) => (_stream, _timeout) = (stream, timeout);
 
-    /// <summary>Opens a link. <paramref name="by"/> is the caller's name.</summary>
+    /// <summary>Opens a link to the fleet store, or to the local store <paramref name="origin"/>. <paramref name="by"/> is the caller's name.</summary>
     /// <exception cref="WorkerUnreachableException">The worker is unreachable, refuses, or runs version 0.6 or older.</exception>
     public static async Task<ForwardingLink> OpenAsync(
-        ServerAddress worker, string by, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
+        ServerAddress worker, string? origin, string by, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
     {
-        var request = new BackupStreamRequest(FleetPartitions.Origin, by, StreamUse.Forward);
+        var request = new BackupStreamRequest(origin ?? FleetPartitions.Origin, by, origin is null ? StreamUse.Forward : StreamUse.Import);
 
         // The worker itself waits for a partition that fails over, so its response can take longer than a command.
         var stream = await BackupStream.OpenAsync(worker, request, settings, time, cancellation).ConfigureAwait(false);

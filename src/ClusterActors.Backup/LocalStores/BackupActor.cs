@@ -407,6 +407,8 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
             Refuse(FailureCode.BadRequest, $"origin must be a node id: {NodeFolder.Allowed}");
         else if (held.IsReleased)
             Refuse(FailureCode.Unreachable, "the previous replica is being deleted; try again in a moment");
+        else if (offered.Use == StreamUse.Import)
+            Context.ActorOf(ImportLinkActor.Props(offered, _options.Node, _options.Stores));
         else if (offered.Use == StreamUse.Read && IsOpening())
             Refuse(FailureCode.Unreachable, $"{_options.Node} is opening its store of {offered.Origin}; try again in a moment");
         else if (offered.Use == StreamUse.Read && (IsReadAtPrimary() ? primary : replica) is { } store)

@@ -46,6 +46,7 @@ internal static class DataViews
     {
         Address = worker.Address ?? holder?.Address,
         IsLive = worker.IsLive,
+        IsCshBBrain = worker.IsCshBBrain,
         IsLeaving = worker.IsLeaving || (hasPartitions && holder is { IsLeaving: true }),
         FreeBytes = holder?.FreeBytes ?? worker.FreeBytes,
     };

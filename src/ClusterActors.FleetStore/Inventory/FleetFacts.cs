@@ -88,6 +88,9 @@ internal sealed record WorkerFacts(string Node)
     /// <summary>Its cluster address; null if that is unknown.</summary>
     public string? Address { get; init; }
 
+    /// <summary>Whether it is a CshBBrain (Java) server.</summary>
+    public bool IsCshBBrain { get; init; }
+
     /// <summary>Whether its reports arrive on time.</summary>
     public bool IsLive { get; init; }
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
 using ClusterActors.FleetStore.Placement;
@@ -187,6 +188,7 @@ internal sealed class InventoryActor : PartActor
             server.Node)
         {
             Address = addressOf(server),
+            IsCshBBrain = server.Server.Kind == PeerKind.CshBBrain,
             IsLive = server.Eligibility < Eligibility.Late,
             IsUnheard = server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left && running.Contains(server.Node),
             HasLeft = server.Presence == Presence.Left,

@@ -92,7 +92,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest or JobsRequest or ProjectionsRequest => AccessScope.Operator,
-        BackupStreamRequest { Use: StreamUse.Read or StreamUse.Forward, IsShared: false } or RefreshRequest or HoldRequest => AccessScope.Operator,
+        BackupStreamRequest { Use: not StreamUse.Copy, IsShared: false } or RefreshRequest or HoldRequest => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
     };

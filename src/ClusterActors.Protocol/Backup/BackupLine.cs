@@ -183,16 +183,20 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
     /// <summary>The sender's <c>authority.lease</c> in milliseconds; null if it is not a worker, and before version 0.10.</summary>
     internal int? LeaseMs { get; init; }
 
+    /// <summary>When the sender created the local store, in Unix milliseconds, if it did so because it found no other copy.</summary>
+    internal long? FoundedAt { get; init; }
+
     internal static Message? Read(ref RequestReader given)
     {
-        var lease = given.Int32("lease", MinLeaseMs, MaxLeaseMs);
-        var (origin, node, use) = (given.NodeId("origin"), given.NodeId("node"), given.Word<StreamUse>("use", "copy, read or forward"));
+        var (lease, founded) = (given.Int32("lease", MinLeaseMs, MaxLeaseMs), given.Int64("founded"));
+        var (origin, node, use) = (given.NodeId("origin"), given.NodeId("node"), given.Word<StreamUse>("use", "copy, read, forward or import"));
         return origin is null || node is null || use is null
             ? given.Refuse("action 40 needs origin, node and use")
             : new BackupStreamRequest(origin, node, use.Value)
             {
                 IsShared = use == StreamUse.Forward && given.Text("shared", notUtf8: null) == "1",
                 LeaseMs = lease,
+                FoundedAt = founded,
             };
     }
 
@@ -206,5 +210,7 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
             parameters.Add("shared"u8, 1);
         if (LeaseMs is { } lease)
             parameters.Add("lease"u8, lease);
+        if (FoundedAt is { } founded)
+            parameters.Add("founded"u8, founded);
     }
 }

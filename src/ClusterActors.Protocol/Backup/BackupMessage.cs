@@ -261,4 +261,7 @@ public enum StreamUse
 
     /// <summary>A worker or an operator sends requests to the fleet store (PROTOCOL.md section 4.14).</summary>
     Forward,
+
+    /// <summary>An operator imports into a local store, with the messages of <see cref="Forward"/>.</summary>
+    Import,
 }

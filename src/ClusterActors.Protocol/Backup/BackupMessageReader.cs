@@ -133,7 +133,7 @@ public sealed class BackupMessageReader
         var origin = "";
         origin = line.Store("origin"u8, ref origin);
         var word = line.Value("use"u8);
-        if (WireNames.Parse<StreamUse>(word) is { } use and not StreamUse.Read)
+        if (WireNames.Parse<StreamUse>(word) is { } use and (StreamUse.Copy or StreamUse.Forward))
             return new BackupMessage.OpenChannel(origin, use);
         line.Fail("use"u8, word, "copy or forward");
         return null;

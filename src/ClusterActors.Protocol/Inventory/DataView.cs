@@ -45,6 +45,9 @@ public sealed record DataView(string Leader)
     /// <summary>The partitions or the database, followed by the local stores.</summary>
     public IEnumerable<StoreView> Stores => (Database is { } database ? [database] : Partitions).Concat(LocalStores);
 
+    /// <summary>The workers that can have data and rooms.</summary>
+    internal IEnumerable<DataWorkerView> StoreWorkers => Workers.Where(worker => !worker.IsCshBBrain);
+
     /// <summary>Serializes the view as the JSON object used on the wire.</summary>
     public string ToJson() => JsonArrays.WriteObject(this, DataViewJson.Write);
 
@@ -153,6 +156,9 @@ public sealed record DataWorkerView(string Node)
 
     /// <summary>Whether it is stopping or being decommissioned.</summary>
     public bool IsLeaving { get; init; }
+
+    /// <summary>Whether it is a CshBBrain (Java) server, which has no data and no rooms.</summary>
+    internal bool IsCshBBrain { get; init; }
 
     /// <summary>Free bytes on its data disk; <see langword="null"/> if that is unknown.</summary>
     public long? FreeBytes { get; init; }

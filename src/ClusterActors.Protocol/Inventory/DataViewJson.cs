@@ -83,6 +83,8 @@ internal static class DataViewJson
         WriteText(json, "address"u8, worker.Address);
         json.WriteBoolean("live"u8, worker.IsLive);
         json.WriteBoolean("leaving"u8, worker.IsLeaving);
+        if (worker.IsCshBBrain)
+            json.WriteBoolean("java"u8, true);
         WriteNumber(json, "freeBytes"u8, worker.FreeBytes);
     }
 
@@ -91,6 +93,7 @@ internal static class DataViewJson
         Address = members.TextIfAny("address"),
         IsLive = members.FlagIfAny("live") ?? false,
         IsLeaving = members.FlagIfAny("leaving") ?? false,
+        IsCshBBrain = members.FlagIfAny("java") ?? false,
         FreeBytes = members.OptionalInteger("freeBytes", long.MaxValue),
     };
 

@@ -29,7 +29,7 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     public bool HasRooms { get; private set; }
 
     /// <summary>Finds the collisions, and counts what an import would do. Writes nothing.</summary>
-    public async Task CheckAsync(IImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
+    public async Task CheckAsync(ImportTarget target, Action<Collision> collided, Action progress, CancellationToken cancellation)
     {
         await foreach (var batch in BatchesAsync(ReadAllAsync(cancellation), collided, cancellation))
         {
@@ -49,7 +49,7 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     /// <param name="overwrite">Whether to replace existing values; null to replace only a <see cref="Presence.Placeholder"/>.</param>
     /// <param name="progress">Called after each batch.</param>
     /// <param name="cancellation">Cancels the import.</param>
-    public async Task WriteAsync(IImportTarget target, bool? overwrite, Action progress, CancellationToken cancellation)
+    public async Task WriteAsync(ImportTarget target, bool? overwrite, Action progress, CancellationToken cancellation)
     {
         await foreach (var batch in BatchesAsync(ReadInStagesAsync(cancellation), _ => { }, cancellation))
         {
@@ -61,7 +61,7 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     private static ImportStage StageOf(FileEntry entry) => ReservedEntries.StageOf(entry.Utf8Key.Span);
 
     /// <summary>Writes a batch. An entry that blocks a put is compared, and the put is repeated if that entry gives way or has gone.</summary>
-    private async Task WriteBatchAsync(IImportTarget target, FileEntry[] entries, bool? overwrite, CancellationToken cancellation)
+    private async Task WriteBatchAsync(ImportTarget target, FileEntry[] entries, bool? overwrite, CancellationToken cancellation)
     {
         List<(FileEntry Entry, ImportWrite Write)> pending =
         [

@@ -95,8 +95,6 @@ internal static class ExportCommand
         var warning = await RecordAsync(fleet, backup, cancellation);
         foreach (var line in json ? [ToJson(backup, isRecorded: warning is null)] : Describe(backup))
             console.WriteLine(line);
-        if (backup.WhyNotOneMoment is { } reason)
-            console.WriteError($"The partitions in the file show different moments, so rooms may disagree with each other after a restore. {reason}");
         if (warning is not null)
             console.WriteError(warning);
         return ExitCodes.Success;
@@ -109,8 +107,6 @@ internal static class ExportCommand
             return "The manager runs version 0.6 or older. The file has only the local stores that it knows, and the backup was not recorded.";
         if (backup.Skipped.Count > 0)
             return $"The file lacks {string.Join(", ", backup.Skipped)}, so it does not count as the fleet's last backup.";
-        if (backup is { WhyNotOneMoment: not null, HasOldWorker: false })
-            return "The file does not count as the fleet's last backup.";
         try
         {
             await fleet.RecordBackupAsync(cancellation);
@@ -131,12 +127,12 @@ internal static class ExportCommand
         foreach (var store in stores[false])
             yield return $"local store {store.Origin}: {CommandLines.Entries(store.Count)}";
         yield return $"export of the fleet: done, {CommandLines.Entries(backup.Count)} in {backup.File}";
-        var arePartitionsOne = backup.Header.IsOneMoment && stores[true].Any();
-        if (arePartitionsOne)
+        var hasPartitions = stores[true].Any();
+        if (hasPartitions)
             yield return $"The fleet store is a snapshot of one moment, with all writes acknowledged before {FileHeader.Format(backup.Header.Date)}.";
-        if (backup.Stores.Count < 2 || (arePartitionsOne && !stores[false].Any()))
+        if (backup.Stores.Count < 2 || (hasPartitions && !stores[false].Any()))
             yield break;
-        yield return $"Each {(backup.Header.IsOneMoment ? "" : "partition and ")}local store is a snapshot of its own, "
+        yield return "Each local store is a snapshot of its own, "
             + $"taken between {FileHeader.Format(backup.Header.Date)} and {FileHeader.Format(backup.Ended)}.";
         yield return "All writes acknowledged before that are included. Writes to different stores during that time may be included only in part.";
     }

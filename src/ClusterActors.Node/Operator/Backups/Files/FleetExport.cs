@@ -7,7 +7,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 
 /// <summary>
 /// Writes all partitions and local stores of a fleet to one file. The partitions show one moment, so the file is begun again if one of
-/// them moves or fails meanwhile. Each local store is a snapshot of its own, and so is each partition if that moment cannot be had.
+/// them moves or fails meanwhile. Each local store is a snapshot of its own.
 /// </summary>
 /// <param name="fleet">The fleet.</param>
 /// <param name="path">The file.</param>
@@ -74,7 +74,7 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
     private static (string Node, ServerAddress Address) PrimaryOf(DataView view, string name)
     {
         // Any worker can read the database, and the leader has just done so.
-        var workers = view.Workers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != view.Leader);
+        var workers = view.StoreWorkers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != view.Leader);
         var database = view.Database is { } known ? known with { Primary = workers.FirstOrDefault()?.Node } : null;
         if ((database ?? view.Stores.FirstOrDefault(store => store.Name == name)) is not { } store)
             throw new StoreReadException(name, $"{view.Leader} no longer lists it");
@@ -95,7 +95,10 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
         }
         catch (TransferException failure) when (hasPaused && failure.InnerException is StoreReadException last && partitions.Contains(last.Store))
         {
-            return await WriteApartAsync($"{last.Store} failed in the last attempt: {last.Message}. Export again, or pass a longer --wait.", cancellation);
+            throw new TransferException(
+                $"Cannot read all partitions at one moment. {last.Store} failed in the last attempt: {last.Message}. No file was written. "
+                    + "Export again from a machine near the fleet, or pass a longer --wait.",
+                last);
         }
 
         async Task<FleetBackup> AttemptAsync()
@@ -104,31 +107,22 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
                 await Task.Delay(Backoff.WithJitter(FirstRest, LongestRest, pauses++, Random.Shared.NextDouble()), Time, cancellation);
             hasPaused = false;
             var view = _view;
-            string? old;
 
             // The file comes first, so that a wrong path pauses nothing.
-            await using (var file = EntryFileWriter.Create(path))
-            await using (var snapshots = new PartitionSnapshots())
+            await using var file = EntryFileWriter.Create(path);
+            await using var snapshots = new PartitionSnapshots();
+            await snapshots.ConnectAsync(partitions, OpenAsync, cancellation);
+            if (snapshots.CannotPause is { } old)
             {
-                await snapshots.ConnectAsync(partitions, OpenAsync, cancellation);
-                if ((old = snapshots.CannotPause) is null)
-                {
-                    hasPaused = true;
-                    await snapshots.TakeAsync(cancellation);
-                    return await WriteAsync(file, new Moment(snapshots, view, Time.GetUtcNow()), cancellation);
-                }
+                throw new TransferException(
+                    $"{PrimaryOf(view, old).Node} runs version 0.10 or older, and cannot pause its writes. No file was written. "
+                        + "Export again after the upgrade.");
             }
 
-            var backup = await WriteApartAsync($"{PrimaryOf(view, old).Node} runs version 0.10 or older. Export again after the upgrade.", cancellation);
-            return backup with { HasOldWorker = true };
+            hasPaused = true;
+            await snapshots.TakeAsync(cancellation);
+            return await WriteAsync(file, new Moment(snapshots, view, Time.GetUtcNow()), cancellation);
         }
-    }
-
-    private async Task<FleetBackup> WriteApartAsync(string reason, CancellationToken cancellation)
-    {
-        _header = _header with { IsOneMoment = false };
-        await using var file = EntryFileWriter.Create(path);
-        return await WriteAsync(file, moment: null, cancellation) with { WhyNotOneMoment = reason };
     }
 
     /// <exception cref="StoreReadException">A snapshot of <paramref name="moment"/> is lost.</exception>
@@ -237,10 +231,4 @@ internal sealed record FleetBackup(
     string File, FleetFileHeader Header, DateTimeOffset Ended, IReadOnlyList<FileTransfer> Stores, IReadOnlyList<string> Skipped, bool IsFromOldManager)
 {
     public long Count => Stores.Sum(store => store.Count);
-
-    /// <summary>Why the partitions show different moments, and what to do; null if they show the same.</summary>
-    public string? WhyNotOneMoment { get; init; }
-
-    /// <summary>Whether a worker is too old to pause, so that no better backup is possible.</summary>
-    public bool HasOldWorker { get; init; }
 }

@@ -116,7 +116,7 @@ internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
         var view = await _own.DataAsync(cancellation);
         foreach (var known in _workers.Values.ToList())
             _workers[known.Node] = known with { IsLive = false };
-        foreach (var worker in view.Workers)
+        foreach (var worker in view.StoreWorkers)
             _workers[worker.Node] = worker with { Address = worker.Address ?? _workers.GetValueOrDefault(worker.Node)?.Address };
         return view.IsSettled ? null : $"{view.Leader} has only just become the leader";
     }

@@ -37,9 +37,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         {
             foreach (var (step, import) in plan.Steps.Zip(_imports))
                 _output.Checked(step, import.Counts);
-            console.WriteError(isRefused
-                ? "Nothing was written. Use --missing-only to keep the existing values, or --overwrite to replace them."
-                : "Nothing was written, because this is a dry run.");
+            console.WriteError(isRefused ? ImportOutput.NeedsChoice : "Nothing was written, because this is a dry run.");
             return isRefused ? ExitCodes.Failed : ExitCodes.Success;
         }
 
@@ -59,12 +57,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         if (hasRooms)
             await RebuildProjectionsAsync(cancellation);
         if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
-        {
-            throw new TransferException(
-                $"Clients wrote {CommandLines.Counted(late, "key")} of the file during the import, and their values were kept. "
-                    + "Run the import again to list them.");
-        }
-
+            throw new TransferException(ImportOutput.WrittenMeanwhile(late));
         return stale is null
             ? ExitCodes.Success
             : throw new TransferException(
@@ -181,7 +174,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
     }
 
     /// <summary>Runs one pass over all steps. Returns the failure that ended it, or null.</summary>
-    private Task<string?> PassAsync(string title, Func<EntryImport, ImportStep, IImportTarget, Action, Task> pass, CancellationToken cancellation) =>
+    private Task<string?> PassAsync(string title, Func<EntryImport, ImportStep, ImportTarget, Action, Task> pass, CancellationToken cancellation) =>
         TransferProgress.FollowAsync(fleet.Console, json, title, async progress =>
         {
             var done = 0L;
@@ -190,9 +183,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             {
                 try
                 {
-                    await using IImportTarget target = step.Target is null
-                        ? new FleetStoreTarget(fleet)
-                        : await LocalStoreTarget.ConnectAsync(fleet, step.Target, cancellation);
+                    await using var target = new ImportTarget(fleet, step.Target);
                     await pass(import, step, target, () => progress.Show(done + import.Counts.Total, all));
                 }
                 catch (Exception failure) when (failure is FleetException or TransferException)
@@ -210,12 +201,17 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
 /// <summary>Prints the results of a <see cref="FleetImport"/>, as text or as one JSON object per line.</summary>
 internal sealed class ImportOutput(OperatorConsole console, string path, bool json)
 {
+    public const string NeedsChoice = "Nothing was written. Use --missing-only to keep the existing values, or --overwrite to replace them.";
+
     private const int MaxListed = 20;
     private const int MaxKeyCharacters = 120;
 
     private readonly List<string> _collisions = [];
 
     public static string Quote(string key) => Wording.Quote(key, MaxKeyCharacters);
+
+    public static string WrittenMeanwhile(long keys) =>
+        $"Clients wrote {CommandLines.Counted(keys, "key")} of the file during the import, and their values were kept. Run the import again to list them.";
 
     public void Contents(ExportFile file, ImportPlan plan)
     {

@@ -19,8 +19,7 @@ internal sealed class ImportCommand
 
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
-        Description = "Replace the values of keys that already exist. This is the default only when one store is imported into a local store. "
-            + "It also replaces schedules and expiry times.",
+        Description = "Replace the values of keys that already exist. It also replaces schedules and expiry times.",
     };
 
     private readonly Option<string?> _origin = new("--origin")
@@ -67,35 +66,32 @@ internal sealed class ImportCommand
         return map;
     }
 
-    /// <summary>Imports the file of one store into a local store, in one pass.</summary>
+    /// <summary>Imports the file of one store into a local store. Unless the operator has chosen, a collision stops it before it writes.</summary>
     private static async Task<int> ImportStoreAsync(
-        TransferFleet fleet, ExportFile file, string? origin, bool overwrite, bool json, CancellationToken cancellation)
+        TransferFleet fleet, ExportFile file, string name, bool? overwrite, bool json, CancellationToken cancellation)
     {
         var (console, source) = (fleet.Console, file.Stores[0]);
-        var name = origin ?? source.Name;
-        LocalStoreTarget connected;
-        try
+        await using var target = new ImportTarget(fleet, name);
+        var import = new EntryImport(file, file.Stores, console.Time);
+        if (overwrite is null)
         {
-            connected = await LocalStoreTarget.ConnectAsync(fleet, name, cancellation);
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NoCapacity && origin is null)
-        {
-            console.WriteError(refusal.Message);
-            return console.Fail($"The file was exported from {name}. Use --origin NODE to import it into another store, or --into fleet for the fleet store.");
+            var (output, step) = (new ImportOutput(console, file.Path, json), new ImportStep(name, file.Stores));
+            await PassAsync("check", progress => import.CheckAsync(target, collision => output.Collided(step, collision), progress, cancellation));
+            output.Collisions(import.Counts.Collisions);
+            if (import.Counts.Collisions > 0)
+                return console.Fail(ImportOutput.NeedsChoice);
         }
 
-        await using var target = connected;
-        var import = new EntryImport(file, file.Stores, console.Time);
         try
         {
-            var counts = await TransferProgress.FollowAsync(console, json, $"import into the data of {name}", async progress =>
+            var counts = await PassAsync($"import into the data of {name}", progress => import.WriteAsync(target, overwrite, progress, cancellation));
+            var done = new FileTransfer(file.Path, name, target.Primary ?? name, counts.New)
             {
-                await import.WriteAsync(target, overwrite, () => progress.Show(import.Counts.Total, source.Count), cancellation);
-                return import.Counts;
-            });
-            var done = new FileTransfer(file.Path, name, target.Node, counts.New) { Expired = counts.Expired, Present = counts.Identical + counts.Different };
+                Expired = counts.Expired,
+                Present = counts.Identical + counts.Different,
+            };
             console.WriteLine(json ? JsonLines.Of(done) : Line(done));
-            return ExitCodes.Success;
+            return overwrite is null && counts.Collisions > 0 ? console.Fail(ImportOutput.WrittenMeanwhile(counts.Collisions)) : ExitCodes.Success;
         }
         catch (Exception failure) when (failure is FleetException or TransferException)
         {
@@ -104,6 +100,12 @@ internal sealed class ImportCommand
                 $"{HumanUnits.Count(import.Counts.Total)} of {CommandLines.Entries(source.Count)} are done. "
                     + "You can safely run the import again; it starts from the beginning.");
         }
+
+        Task<ImportCounts> PassAsync(string title, Func<Action, Task> pass) => TransferProgress.FollowAsync(console, json, title, async progress =>
+        {
+            await pass(() => progress.Show(import.Counts.Total, source.Count));
+            return import.Counts;
+        });
     }
 
     private static string Line(FileTransfer done) => CommandLines.Line(
@@ -151,15 +153,19 @@ internal sealed class ImportCommand
                 $"{file.Path} has only the store {file.Stores[0].Name}. Use --origin NODE or --into fleet instead of --map and --skip.");
 
         var fleet = new TransferFleet(call.Client, call.Settings, call.Console, TimeSpan.FromSeconds(call.Get(_wait)));
+        string[] existing = [.. (await fleet.DataAsync(cancellation)).LocalStores.Select(store => store.Name)];
         if (file.Fleet is not null || choices.IntoFleet)
-        {
-            string[] existing = [.. (await fleet.DataAsync(cancellation)).LocalStores.Select(store => store.Name)];
             return await new FleetImport(fleet, file, ImportPlan.Of(file, choices, existing), json).RunAsync(overwrite, isDryRun, cancellation);
+
+        var name = origin ?? file.Stores[0].Name;
+        if (!existing.Contains(name))
+        {
+            throw new TransferException(
+                $"This fleet has no local store {name}. Use --origin NODE to import the file into another store, or --into fleet for the fleet store.");
         }
 
-        if (!isDryRun)
-            return await ImportStoreAsync(fleet, file, origin, overwrite ?? true, json, cancellation);
-        var plan = new ImportPlan([new ImportStep(origin ?? file.Stores[0].Name, file.Stores)], []);
-        return await new FleetImport(fleet, file, plan, json).RunAsync(overwrite ?? true, isDryRun, cancellation);
+        return isDryRun
+            ? await new FleetImport(fleet, file, new ImportPlan([new ImportStep(name, file.Stores)], []), json).RunAsync(overwrite, isDryRun, cancellation)
+            : await ImportStoreAsync(fleet, file, name, overwrite, json, cancellation);
     }
 }

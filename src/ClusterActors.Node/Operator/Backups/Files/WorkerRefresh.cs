@@ -45,7 +45,7 @@ internal sealed class WorkerRefresh(TransferFleet fleet)
 
         var problems = new ConcurrentQueue<string>();
         await Parallel.ForEachAsync(
-            view.Workers.Where(worker => worker.IsLive && !_replied.ContainsKey(worker.Node)),
+            view.StoreWorkers.Where(worker => worker.IsLive && !_replied.ContainsKey(worker.Node)),
             new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrent, CancellationToken = cancellation },
             async (worker, stop) =>
             {

@@ -63,19 +63,17 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(true, "b runs version 0.10 or older. Export again after the upgrade.\n")]
-    [InlineData(false, "fleet/1 failed in the last attempt: too late. Export again, or pass a longer --wait.\nThe file does not count as the fleet's last backup.\n")]
-    public async Task A_backup_that_cannot_be_one_moment_says_so(bool isOld, string reason)
+    [InlineData(true, "b runs version 0.10 or older, and cannot pause its writes. No file was written. Export again after the upgrade.")]
+    [InlineData(false, "Cannot read all partitions at one moment. fleet/1 failed in the last attempt: too late. No file was written.")]
+    public async Task A_backup_that_cannot_be_one_moment_fails_and_leaves_no_file(bool isOld, string reason)
     {
         _fleet.Pausing = (origin, _) => origin == "fleet/1" ? "too late" : null;
         _fleet.OldWorkers.UnionWith(isOld ? ["b"] : []);
 
-        var (code, output, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0", "--json");
+        var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0");
 
-        Assert.Equal((0, $"The partitions in the file show different moments, so rooms may disagree with each other after a restore. {reason}"), (code, errors));
-        Assert.Equal((false, isOld), (JsonElement.Parse(output).GetProperty("oneMoment").GetBoolean(), !_fleet.Recorded.IsEmpty));
-        Assert.False((await ExportFile.VerifyAsync(FilePath, default)).Fleet!.IsOneMoment);
-        Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "b")], await EntriesOfAsync(FilePath));
+        Assert.Equal((1, 0, 0), (code, Directory.GetFiles(_folder.Path).Length, _fleet.Recorded.Count));
+        Assert.StartsWith(reason, errors, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,11 +1,19 @@
+using System.Net;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Data;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary>Writes to the fleet store through any worker. It repeats failed requests, at another worker if necessary.</summary>
-internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
+/// <summary>
+/// A store that an import writes to, one batch at a time: a local store through its primary, or the fleet store through any worker. It
+/// repeats failed requests, at another worker if necessary. Results are in the order of the batch.
+/// </summary>
+/// <remarks>Members throw <see cref="FleetException"/> or <see cref="TransferException"/>. Writes may then still be applied.</remarks>
+/// <param name="fleet">The fleet.</param>
+/// <param name="origin">The name of the local store; null for the fleet store.</param>
+internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsyncDisposable
 {
     private const long MinLifetimeMs = 1000;
     private const long MaxLifetimeMs = DataLimits.MaxExpirySeconds * 1000L;
@@ -13,21 +21,28 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
     private ForwardingLink? _link;
     private int _attempts;
 
+    /// <summary>The primary of the local store, once it has been connected.</summary>
+    public string? Primary { get; private set; }
+
     private TimeProvider Time => fleet.Console.Time;
 
-    /// <inheritdoc/>
+    private string Title => origin is null ? "The fleet store" : $"The local store {origin}";
+
+    /// <summary>Compares the entries with the values that the store has for their keys.</summary>
     public Task<Comparison[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync<Comparison>(
         entries,
         index => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, entries[index].Utf8Key),
         (entry, response) => response.Status switch
         {
             StoreStatus.NotFound => Comparison.Absent(entry),
-            StoreStatus.Done => ReservedEntries.Compare(entry, response.Value, ConditionOf(response)),
+            StoreStatus.Done when origin is null => ReservedEntries.Compare(entry, response.Value, ConditionOf(response)),
+            StoreStatus.Done => new Comparison(
+                response.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical : Presence.Different, new ImportWrite(entry, ConditionOf(response))),
             _ => null,
         },
         cancellation);
 
-    /// <inheritdoc/>
+    /// <summary>Writes the entries, each with its remaining lifetime. Returns false for those whose condition did not hold.</summary>
     public Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation) => RunAsync<bool>(
         [.. writes.Select(write => write.Entry)],
         index => RequestOf(writes[index]),
@@ -41,6 +56,9 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
             await link.DisposeAsync();
         _link = null;
     }
+
+    private static ServerAddress? AddressOf(DataWorkerView? worker) =>
+        worker is { IsLive: true, Address: { } text } && ServerAddress.TryParse(text, out var address, out _) ? address : null;
 
     // On PostgreSQL, version 0.10 has no versions for the records of rooms.
     private static EntryCondition ConditionOf(StoreResponse found) =>
@@ -64,7 +82,7 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
         {
             try
             {
-                _link ??= await ConnectAsync(cancellation);
+                _link ??= await (origin is null ? ConnectToAnyAsync(cancellation) : ConnectToPrimaryAsync(origin, cancellation));
                 await _link.SendAsync([.. pending.Select(request)], (sent, response) =>
                 {
                     var entry = entries[pending[sent]];
@@ -72,7 +90,7 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
                         return;
                     problem = response.Reason;
                     if (response.Status is not (StoreStatus.Retry or StoreStatus.Unavailable or StoreStatus.Unknown))
-                        throw new TransferException($"The fleet store refuses the key {ImportOutput.Quote(entry.Key)}: {problem}");
+                        throw new TransferException($"{Title} refuses the key {ImportOutput.Quote(entry.Key)}: {problem}");
                 }, cancellation);
             }
             catch (FleetException failure) when (TransferFleet.IsTransient(failure))
@@ -91,7 +109,7 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
                 // This worker may be stopping or cut off, so the next attempt uses another one.
                 await DisposeAsync();
                 if (!await fleet.PauseAsync(since, cancellation))
-                    throw new TransferException($"The fleet store is unavailable: {problem}");
+                    throw new TransferException($"{Title} is unavailable: {problem}");
             }
 
             pending = left;
@@ -100,24 +118,39 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
         return [.. results.Select(result => result!.Value)];
     }
 
+    private async Task<ForwardingLink> ConnectToPrimaryAsync(string name, CancellationToken cancellation)
+    {
+        var view = await fleet.DataAsync(cancellation);
+        if (view.LocalStores.FirstOrDefault(store => store.Name == name) is not { } store)
+            throw new NoWorkerException($"{view.Leader} does not list it.");
+        if (!store.IsServed || AddressOf(view.Workers.FirstOrDefault(worker => worker.Node == store.Primary)) is not { } address)
+            throw new NoWorkerException(FleetData.NoteOf(store) ?? "it has no reachable primary");
+        Primary = store.Primary;
+        try
+        {
+            return await ForwardingLink.OpenAsync(address, name, fleet.Console.By, fleet.Settings, Time, cancellation);
+        }
+        catch (WorkerUnreachableException refusal) when (refusal.Status == (int)HttpStatusCode.BadRequest)
+        {
+            throw new TransferException($"{Primary} runs version 0.16 or older. Upgrade it, or import with the program of its version.", refusal);
+        }
+    }
+
     /// <summary>Connects to the first worker that accepts the link. Workers of version 0.6 refuse it.</summary>
-    private async Task<ForwardingLink> ConnectAsync(CancellationToken cancellation)
+    private async Task<ForwardingLink> ConnectToAnyAsync(CancellationToken cancellation)
     {
         var view = await fleet.DataAsync(cancellation);
         if (fleet.IsOld)
             throw new TransferException($"Manager {view.Leader} runs version 0.6 or older, which has no fleet store. Upgrade the managers first.");
-        ServerAddress[] workers =
-        [
-            .. view.Workers.Where(worker => worker.IsLive)
-                .SelectMany(worker => ServerAddress.TryParse(worker.Address ?? "", out var address, out _) ? [address] : Array.Empty<ServerAddress>()),
-        ];
+        ServerAddress[] workers = [.. view.StoreWorkers.Select(AddressOf).OfType<ServerAddress>()];
         if (workers.Length == 0)
-            throw new NoWorkerException();
+            throw new NoWorkerException("No worker reports to the leader.");
         for (var tried = 1; ; tried++)
         {
             try
             {
-                return await ForwardingLink.OpenAsync(workers[_attempts++ % workers.Length], fleet.Console.By, fleet.Settings, Time, cancellation);
+                var worker = workers[_attempts++ % workers.Length];
+                return await ForwardingLink.OpenAsync(worker, origin: null, fleet.Console.By, fleet.Settings, Time, cancellation);
             }
             catch (WorkerUnreachableException) when (tried < workers.Length)
             {
@@ -126,5 +159,5 @@ internal sealed class FleetStoreTarget(TransferFleet fleet) : IImportTarget
         }
     }
 
-    private sealed class NoWorkerException() : FleetException("No worker reports to the leader.");
+    private sealed class NoWorkerException(string reason) : FleetException(reason);
 }
