@@ -41,12 +41,12 @@ internal abstract class DialedActor(Connection connection, GatewaySettings setti
         Context.WatchWith(dialer, new CloseRequest(CloseCode.GoingAway, "this server is leaving"));
     }
 
-    /// <inheritdoc cref="LinkEvents.Ended.RefusalCode"/>
-    protected string? RefusalCode { get; set; }
+    /// <inheritdoc cref="LinkEvents.Ended.Refusal"/>
+    protected Reply? Refusal { get; set; }
 
     protected override void PostStop()
     {
-        dialer.Tell(new LinkEvents.Ended(End, Handshake) { RefusalCode = RefusalCode, IsAway = HasPeerLeft });
+        dialer.Tell(new LinkEvents.Ended(End, Handshake) { Refusal = Refusal, IsAway = HasPeerLeft });
         base.PostStop();
     }
 

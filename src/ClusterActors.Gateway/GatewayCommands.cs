@@ -224,8 +224,8 @@ internal static class LinkEvents
     /// <summary>A dialed link has closed or failed to open.</summary>
     public sealed record Ended(string Reason, HandshakeOutcome Handshake) : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <summary>The code with which the peer refused the link's request; null if it did not.</summary>
-        internal string? RefusalCode { get; init; }
+        /// <summary>The reply with which the peer refused the link's request; null if it did not.</summary>
+        internal Reply? Refusal { get; init; }
 
         /// <summary>Whether the peer has closed the link because it is stopping, or accepts no connections.</summary>
         internal bool IsAway { get; init; }

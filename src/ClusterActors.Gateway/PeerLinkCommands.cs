@@ -31,6 +31,9 @@ public static class PeerLinkCommands
 
         /// <summary>Node id of the other worker. Its shared link may carry the stream, and any other node refuses the link.</summary>
         internal string? Peer { get; init; }
+
+        /// <inheritdoc cref="BackupStreamRequest.FoundedAt"/>
+        internal long? FoundedAt { get; init; }
     }
 
     /// <summary>Accepts a <see cref="PeerLinkEvents.Offered"/> link.</summary>
@@ -52,7 +55,11 @@ public static class PeerLinkCommands
     /// <summary>Refuses a <see cref="PeerLinkEvents.Offered"/> link.</summary>
     /// <param name="Code">One of <see cref="FailureCode"/>.</param>
     /// <param name="Msg">A human-readable reason for the peer.</param>
-    public sealed record Refuse(string Code, string Msg) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Refuse(string Code, string Msg) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+    {
+        /// <summary>The workers that may have a store that this one lacks; null if that is not the reason.</summary>
+        internal IReadOnlyList<string>? Workers { get; init; }
+    }
 
     /// <summary>Sends a message on a link. A closing link drops it.</summary>
     /// <param name="Message">The message. Its records must not be changed afterwards.</param>
@@ -91,7 +98,11 @@ public static class PeerLinkEvents
     /// <param name="Origin">The local store: the node id of the worker that created it.</param>
     /// <param name="Use">The purpose of the link.</param>
     /// <param name="Node">The node id that the other worker claims.</param>
-    public sealed record Offered(IActorRef Link, string Origin, StreamUse Use, string Node) : INoSerializationVerificationNeeded;
+    public sealed record Offered(IActorRef Link, string Origin, StreamUse Use, string Node) : INoSerializationVerificationNeeded
+    {
+        /// <inheritdoc cref="BackupStreamRequest.FoundedAt"/>
+        internal long? FoundedAt { get; init; }
+    }
 
     /// <summary>A link is open, dialed or accepted.</summary>
     /// <param name="Link">The link; it accepts <see cref="PeerLinkCommands.Send"/> and <see cref="PeerLinkCommands.Close"/>.</param>
@@ -116,8 +127,8 @@ public static class PeerLinkEvents
     /// <param name="Reason">A human-readable reason.</param>
     public sealed record Failed(HostAndPort Address, string Reason) : INoSerializationVerificationNeeded, IDeadLetterSuppression
     {
-        /// <inheritdoc cref="LinkEvents.Ended.RefusalCode"/>
-        internal string? RefusalCode { get; init; }
+        /// <inheritdoc cref="LinkEvents.Ended.Refusal"/>
+        internal Reply? Refusal { get; init; }
 
         /// <summary>The node that was dialed, if the failure may not apply to another node at that address.</summary>
         internal string? Peer { get; init; }

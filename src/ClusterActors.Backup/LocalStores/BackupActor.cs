@@ -197,6 +197,9 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
             case ReplicaEvents.Orphaned lost:
                 HandleOrphan(lost);
                 break;
+            case ReplicaEvents.Reclaimed reclaimed when Held(reclaimed.Origin).Primary is null:
+                Adopt(reclaimed.Origin, new PrimaryCommands.TakeOver(IsForced: false));
+                break;
             case ReplicaEnded ended:
                 Forget(ended.Origin);
                 break;
@@ -212,7 +215,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 _options.Gateway.Tell(new GatewayCommands.RedialManagers());
                 Timers.StartPeriodicTimer(nameof(RefreshPeers), new RefreshPeers(), _options.Rules.SurveyDelay / 4, PeerRefreshInterval);
                 break;
-            case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable or AdoptionDue or FeedEnded:
+            case GatewayEvents.WorkersAnswered or GatewayEvents.WorkersUnavailable or AdoptionDue or FeedEnded or ReplicaEvents.Reclaimed:
                 break;
             default:
                 Unhandled(message);
@@ -387,6 +390,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 Gateway = _options.Gateway,
                 AdoptAfter = _options.AdoptAfter,
                 Lease = _options.ReplicaLease,
+                Local = (_options.Origins, _options.Time),
                 Disk = ReplicaDisk(origin),
                 Rules = _options.Rules,
                 ReserveBytes = _options.ReserveBytes,
@@ -414,7 +418,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
         else if (offered.Use == StreamUse.Read && (IsReadAtPrimary() ? primary : replica) is { } store)
             offered.Link.Tell(new PeerLinkCommands.Accept(store, _options.Node));
         else if (offered.Use == StreamUse.Read)
-            Refuse(FailureCode.UnknownNode, $"{_options.Node} has no data of {offered.Origin}");
+            Refuse(FailureCode.UnknownNode, $"{_options.Node} has no data of {offered.Origin}", _known.Remembered);
         else if (primary is not null && !held.IsDemoted)
             Refuse(FailureCode.Unreachable, $"{_options.Node} is the primary of {offered.Origin}, or was until now");
         else if (held.Seeding is not null)
@@ -432,13 +436,16 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
 
         void Follow(IActorRef follower)
         {
+            if (offered.FoundedAt is { } foundedAt)
+                follower.Tell(new ReplicaCommands.Founded(foundedAt));
             Context.WatchWith(offered.Link, new FeedEnded(offered.Origin, offered.Link));
             Change(offered.Origin, current => current with { Feed = new ReplicaFeed(offered.Link, offered.Node, null) });
             _options.Stores.Follow(offered.Origin, offered.Node);
             offered.Link.Tell(new PeerLinkCommands.Accept(follower, _options.Node));
         }
 
-        void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
+        void Refuse(string code, string msg, IReadOnlyList<string>? workers = null) =>
+            offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg) { Workers = workers });
     }
 
     private void BeginSeeding(IActorRef primary, PeerLinkEvents.Offered offered)
@@ -461,7 +468,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
         var origin = order.Origin ?? _options.Node;
         if (_options.Rules.IsStandalone)
             return new CommandOutcome.Refused(FailureCode.UnknownAction, "this server is standalone and has no replica to scrub, restore or adopt");
-        if (ValidateCommand(order, origin) is { } reason)
+        if (OrderChecks.RefusalOf(order, origin, Held(origin), _options, _custody, _known) is { } reason)
             return new CommandOutcome.Refused(FailureCode.BadRequest, reason);
         try
         {
@@ -472,29 +479,6 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
         {
             return new CommandOutcome.Refused(FailureCode.Internal, $"the data directory cannot be changed: {failure.Message}");
         }
-    }
-
-    private string? ValidateCommand(ServerCommand.Backup order, string origin)
-    {
-        var (node, isServed) = (_options.Node, _options.Origins.IsPrimary(_options.Node, origin));
-
-        // A fenced primary counts as the primary until it has read the register, although its successor may serve by then.
-        var isMovingAway = origin == node && Held(origin).IsDemoted;
-        return order.What switch
-        {
-            _ when !NodeFolder.IsNode(origin) => $"origin must be a node id: {NodeFolder.Allowed}",
-            _ when Held(origin).Ending is not null => $"{node} is closing the store of {origin}; try again in a moment",
-            BackupOrder.Scrub when !isServed && !_custody.Status.IsPrimary(node, origin) =>
-                $"{node} is not the primary of {origin}; 'backup status' shows which worker is",
-            BackupOrder.Restore or BackupOrder.Adopt when isServed && !isMovingAway => $"{node} is already the primary of {origin}",
-            BackupOrder.Keep when Held(origin).Primary is not null => $"{node} already has the store of {origin}",
-
-            // Only the leader has lost that primary. Custody would take the store away from its clients.
-            BackupOrder.Keep when Held(origin).Feed is { EndedAt: null } feed && !_known.Live.Any(peer => peer.Node == feed.Node) =>
-                $"{feed.Node} still replicates {origin} to {node}",
-            BackupOrder.Discard when !_custody.Contains(origin) => $"{node} is not the custodian of {origin}",
-            _ => null,
-        };
     }
 
     private void Begin(ServerCommand.Backup order, string origin)
@@ -515,6 +499,9 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 break;
             case BackupOrder.Discard:
                 StopAdopted(origin, new StoreEnding(Deletes: true));
+                break;
+            case BackupOrder.Adopt when EarlierStore.IsReported(_options.Origins, origin):
+                Held(origin).Replica.Tell(new ReplicaCommands.Reclaim());
                 break;
             case var _ when primary is null:
                 _custody.Remove(origin);

@@ -20,6 +20,9 @@ internal sealed record KnownPeers
     /// <summary>The workers that have recently dropped out of the list, and when.</summary>
     private ImmutableDictionary<BackupPeer, TimeSpan> Missing { get; init; } = ImmutableDictionary<BackupPeer, TimeSpan>.Empty;
 
+    /// <summary>The ids of the workers that are listed, or were until recently.</summary>
+    public IReadOnlyList<string> Remembered => [.. Live.Concat(Missing.Keys).Select(peer => peer.Node).Distinct()];
+
     /// <summary>Applies a new list. A worker that has dropped out is remembered for <paramref name="memory"/>.</summary>
     public KnownPeers With(ImmutableArray<BackupPeer> live, bool isSettled, TimeSpan memory, TimeSpan now)
     {

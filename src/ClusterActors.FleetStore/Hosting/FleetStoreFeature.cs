@@ -170,7 +170,11 @@ internal sealed class FleetStoreFeature : INodeFeature
         routes.Add<InventoryRequest>((request, _) => leader.OnManager(inventory, request, request));
         if (options.Database is not null)
             return;
-        var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies) { Grows = settings.Backup.Grows };
+        var rules = new PlannerRules(settings.Authority.Lease, settings.Backup.Copies)
+        {
+            Grows = settings.Backup.Grows,
+            SoleVoter = StoreWiring.IsSoleVoter(node) ? settings.Node : null,
+        };
         var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board).WithDispatcher(SleepingDispatcher.Name), "planner");
         routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
     }

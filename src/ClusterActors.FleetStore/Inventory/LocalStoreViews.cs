@@ -1,5 +1,6 @@
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Replicas;
 
 namespace ClusterActors.FleetStore.Inventory;
 
@@ -22,6 +23,8 @@ internal static class LocalStoreViews
             : new StoreView(store.Name, OriginState.Waiting) { Primary = primary, Wanted = fleet.Copies };
         view = view with { Needed = store.Register.Active!.Set.Needed, Replicas = Replicas(store, fleet) };
         view = store.AtPrimary is null ? WithoutPrimary(view, store, fleet) : WithPrimary(view, store, fleet);
+        if (store.Reports.FirstOrDefault(other => EarlierStore.IsReport(other.View)) is { Node: var keeper })
+            view = WithEarlierStore(view, keeper);
         if (store.Successor is not { } successor)
             return view;
         return view with
@@ -44,6 +47,14 @@ internal static class LocalStoreViews
         ProgressDone = report.ProgressDone,
         Replicas = report.Copies,
         Problem = report.Why,
+    };
+
+    private static StoreView WithEarlierStore(StoreView view, string keeper) => view with
+    {
+        State = view.State == OriginState.Serving ? OriginState.Degraded : view.State,
+        Problem = $"{keeper} has older data of this name, from before the managers lost their data",
+        Action = $"To return to it, export this store and run 'backup adopt {view.Name} --by {keeper} --force'. "
+            + $"To give it up, stop {keeper} and move its directory copies/{view.Name} away",
     };
 
     // The register decides which replicas count, because a report may be older.

@@ -60,9 +60,13 @@ internal sealed class PlannerActor : PartActor
 
     // The store that this node has created, and when.
     private (StoreIdentity Store, TimeSpan At)? _created;
+    private bool _hasLoggedWait;
 
     public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         (_rules, _gate, _authority, _board) = (rules, gate, authority, board);
+
+    private string FoundingProblem =>
+        $"the only voter has no fleet store, so it waits up to {_rules.FoundingDelay.TotalSeconds:0} s for a worker that may have one";
 
     public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board));
@@ -120,6 +124,7 @@ internal sealed class PlannerActor : PartActor
         return _term switch
         {
             { Fault: { } fault } => Reply.Failed(FailureCode.Internal, fault),
+            { Store: null } when report.Wants > 0 && _term.Facts.AwaitsWorkers() => Reply.Failed(FailureCode.NoCapacity, FoundingProblem),
             { Table: { } table } => table.Hash == report.Table ? Reply.Done() : Reply.Done(new Parameter(PlacementJson.TableParameter, table.Json)),
             _ => Reply.Failed(FailureCode.NoCapacity, "the leader was just elected and is collecting reports"),
         };
@@ -237,6 +242,12 @@ internal sealed class PlannerActor : PartActor
         {
             Log.Warning("The voters know no fleet store, but {Node} has one. The fleet continues with that store", owner.Node);
             Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(owner.Store!, IsRecovered: true)));
+        }
+        else if (Array.Exists(reports, report => report.Wants > 0) && facts.AwaitsWorkers())
+        {
+            if (!_hasLoggedWait)
+                Log.Warning("The fleet store is not created yet: {Reason}", FoundingProblem);
+            _hasLoggedWait = true;
         }
         else if (Array.Find(reports, report => report.Wants > 0) is { } caller)
         {

@@ -46,6 +46,9 @@ internal sealed record PlannerFacts
             node => drafts.Any(draft => draft.Primary == node && draft.Survivors.Min(replica => (TimeSpan?)replica.Silence) >= Rules.FailOverAfter));
     }
 
+    /// <summary>Whether the only voter must not create a store yet, because no worker that may have one has reported (rule B19).</summary>
+    public bool AwaitsWorkers() => Rules.SoleVoter is { } own && Workers.Keys.All(node => node == own) && Now - StartedAt < Rules.FoundingDelay;
+
     /// <summary>Adds a report that has just arrived.</summary>
     public PlannerFacts With(PartitionsReport report)
     {
@@ -181,6 +184,12 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
 
     /// <summary>Whether the fleet has three workers by plan, so that a new primary serves only with a replica.</summary>
     public bool KeepsReplica { get; init; }
+
+    /// <summary>The id of this node if it is a worker and the only voter, and other machines can join it; otherwise null.</summary>
+    public string? SoleVoter { get; init; }
+
+    /// <inheritdoc cref="BackupRules.FoundingDelay"/>
+    public TimeSpan FoundingDelay => Lease * 9;
 
     /// <summary>The interval between the reports of a worker.</summary>
     public TimeSpan ReportInterval => Lease / 10;

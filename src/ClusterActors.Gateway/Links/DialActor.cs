@@ -4,6 +4,7 @@ using Akka.Actor;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Dialing;
 
@@ -151,7 +152,7 @@ internal sealed class PeerLinksActor : UntypedActor
     private readonly GatewayOptions _options;
 
     // What to do with the reason and the code of a refusal if a link does not open; null once it is open.
-    private readonly Dictionary<IActorRef, Action<string, string?>?> _links = [];
+    private readonly Dictionary<IActorRef, Action<string, Reply?>?> _links = [];
 
     public PeerLinksActor(GatewayOptions options) => _options = options;
 
@@ -176,7 +177,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 Dial(
                     dial.Address,
                     (connection, dialer) => PeerLinkActor.Props(connection, settings, dial, owner, dialer),
-                    (reason, code) => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { RefusalCode = code, Peer = dial.Peer }),
+                    (reason, refusal) => owner.Tell(new PeerLinkEvents.Failed(dial.Address, reason) { Refusal = refusal, Peer = dial.Peer }),
                     settings.MaxStoreLinks,
                     dial.IsForReserved);
                 break;
@@ -192,7 +193,7 @@ internal sealed class PeerLinksActor : UntypedActor
                 break;
             case LinkEvents.Ended ended:
                 if (_links.Remove(Sender, out var fail))
-                    fail?.Invoke(ended.Reason, ended.RefusalCode);
+                    fail?.Invoke(ended.Reason, ended.Refusal);
                 break;
             default:
                 Unhandled(message);
@@ -200,7 +201,7 @@ internal sealed class PeerLinksActor : UntypedActor
         }
     }
 
-    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string, string?> fail, int maxLinks, bool isForReserved = false)
+    private void Dial(HostAndPort address, Func<Connection, IActorRef, Props> link, Action<string, Reply?> fail, int maxLinks, bool isForReserved = false)
     {
         if (_links.Count >= maxLinks)
             fail($"this server has dialed {maxLinks} links to other workers already, which is the limit", null);

@@ -49,7 +49,13 @@ internal sealed class PeerLinkActor : DialedActor
         if (!TryOpen(response))
             return;
         var lease = (int?)NodeContext.In(Context.System)?.Settings.Authority.Lease.TotalMilliseconds;
-        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use) { Seq = "1", IsShared = _dial.IsShared, LeaseMs = lease });
+        Connection.Output.WriteMessage(new BackupStreamRequest(_dial.Origin, _dial.Node, _dial.Use)
+        {
+            Seq = "1",
+            IsShared = _dial.IsShared,
+            LeaseMs = lease,
+            FoundedAt = _dial.FoundedAt,
+        });
         Connection.SetDeadline(Settings.HandshakeTimeout);
     }
 
@@ -77,7 +83,7 @@ internal sealed class PeerLinkActor : DialedActor
 
     private void HandleRefusal(Reply reply)
     {
-        RefusalCode = reply.Code;
+        Refusal = reply;
         CloseWith(CloseCode.Normal, $"{reply.Code}: {Wording.Quote(reply.Msg ?? "", Wording.SentenceCharacters)}");
     }
 

@@ -8,6 +8,7 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
+using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Rules;
@@ -67,6 +68,9 @@ internal sealed class FailoverActor : PartActor
 
     private TimeSpan Now => _options.Clock.GetElapsedTime(0);
 
+    private string ForceCommand =>
+        _options.Origin == _options.Node ? $"backup restore {_options.Origin} --force" : $"backup adopt {_options.Origin} --by {_options.Node} --force";
+
     public static Props Props(PrimaryOptions options, FailoverState state, ImmutableDictionary<string, BackupPeer> peers) =>
         Akka.Actor.Props.Create(() => new FailoverActor(options, state, peers)).WithDispatcher("cluster-actors.store-dispatcher");
 
@@ -112,8 +116,8 @@ internal sealed class FailoverActor : PartActor
             case PeerLinkEvents.Failed failed
                 when _connections.FirstOrDefault(connection => failed.Ends(connection.Key, connection.Value.Dialing)) is { Key: { } node }:
                 HandleLinkLost(node, failed.Reason);
-                if (failed.RefusalCode == FailureCode.UnknownNode || (_state.Phase == FailoverPhase.Surveying && failed.RefusalCode != FailureCode.Unreachable))
-                    Step(new FailoverInput.Replied(node, null));
+                if (MeansNoStore(node, failed.Refusal))
+                    Step(new FailoverInput.Replied(node, null) { Remembers = failed.Refusal is { } refusal ? StoreWiring.WorkersIn(refusal) : [] });
                 break;
             case PeerLinkEvents.Ended ended when NodeOf(ended.Link) is { } node:
                 HandleLinkLost(node, ended.Reason);
@@ -145,6 +149,15 @@ internal sealed class FailoverActor : PartActor
     }
 
     private string? NodeOf(IActorRef link) => _connections.FirstOrDefault(connection => connection.Value.Link.Equals(link)).Key;
+
+    // A new worker does not wait for one that it cannot dial, unless the registers may be lost.
+    private bool MeansNoStore(string node, Reply? refusal) => refusal?.Code switch
+    {
+        FailureCode.UnknownNode => true,
+        FailureCode.Unreachable => false,
+        not FailureCode.UnknownAction when _state.IsFounding && node != _options.Node => false,
+        _ => _state.Phase == FailoverPhase.Surveying,
+    };
 
     private void Step(FailoverInput input) => Execute(FailoverRules.Step(_state, input, Now));
 
@@ -179,7 +192,7 @@ internal sealed class FailoverActor : PartActor
                 Ask(probe.Nodes);
                 break;
             case FailoverEffect.ListWorkers:
-                ReportProgress("asking the other workers for a replica", null);
+                ReportProgress(DescribeSurvey(), null);
                 _options.Gateway.Tell(new GatewayCommands.AskWorkers(0, _options.Origin), Self);
                 break;
             case FailoverEffect.Extend extend:
@@ -234,19 +247,24 @@ internal sealed class FailoverActor : PartActor
             Context.Parent.Tell(new FailoverEvents.Progress(_progress = what, entries));
     }
 
+    private string DescribeSurvey() => _state switch
+    {
+        { IsFounding: false } or { Surveyed: null } => "asking the other workers for a replica",
+        _ when _state.Unsearched.Any() =>
+            $"waiting for {string.Join(", ", _state.Unsearched)}, which may have a replica; start it, or accept the loss with '{ForceCommand}'",
+        _ => $"the only voter has an empty disk, so it waits up to {_options.Rules.FoundingDelay.TotalSeconds:0} s for a worker that may have its data",
+    };
+
     /// <summary>Names the workers that are awaited and, once that takes longer than a lease explains, the way out.</summary>
     private void ReportWaiting()
     {
         if (_state.Phase is not (FailoverPhase.Checking or FailoverPhase.Fencing))
             return;
         var awaited = string.Join(", ", _state.Witnesses.Awaited);
-        var force = _options.Origin == _options.Node
-            ? $"backup restore {_options.Origin} --force"
-            : $"backup adopt {_options.Origin} --by {_options.Node} --force";
         ReportProgress(
             _state.IsForced || Now < _state.FirstRequestAt + _options.Rules.ForcedAfter ? $"waiting for {(awaited.Length > 0 ? awaited : "the newest store")}"
-            : awaited.Length > 0 ? $"waiting for {awaited}, which may have newer writes; start it, or accept the loss with '{force}'"
-            : $"no worker is sure to have all acknowledged writes; accept the loss with '{force}'",
+            : awaited.Length > 0 ? $"waiting for {awaited}, which may have newer writes; start it, or accept the loss with '{ForceCommand}'"
+            : $"no worker is sure to have all acknowledged writes; accept the loss with '{ForceCommand}'",
             null);
     }
 
@@ -268,7 +286,7 @@ internal sealed class FailoverActor : PartActor
 
         // This worker can have a replica too, even of its own store.
         var nodes = BackupPeerOrder.Of(_options.Origin, _options.Host, peers, []).OrderByDescending(node => node == _options.Node);
-        Step(new FailoverInput.WorkersListed([.. _state.IsForced ? nodes : nodes.Take(MaxSurveyed)], listed.Settled));
+        Step(new FailoverInput.WorkersListed([.. _state.IsForced || _state.IsFounding ? nodes : nodes.Take(MaxSurveyed)], listed.Settled));
     }
 
     private void Dial(string node, ReplicaConnection connection)

@@ -21,8 +21,10 @@ namespace ClusterActors.Replication.Hosting;
 /// <summary>Connects the stores of a worker to its node.</summary>
 internal static class StoreWiring
 {
+    private const string Workers = "workers";
+
     public static StoreOptions OptionsOf(NodeContext node) =>
-        ToOptions(node.Settings, node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with
+        ToOptions(node.Settings, IsSoleVoter(node), node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with
         {
             Gateway = node.GetActor<GatewayActor>(),
             ReplicaLease = node.Find<ReplicaLease>() ?? node.Add(new ReplicaLease(
@@ -40,20 +42,34 @@ internal static class StoreWiring
 
     /// <summary>Returns the route of a link that offers itself to an actor as a replication stream.</summary>
     public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source) =>
-        new(target, new PeerLinkEvents.Offered(source.Link, stream.Origin, stream.Use, stream.Node))
+        new(target, new PeerLinkEvents.Offered(source.Link, stream.Origin, stream.Use, stream.Node) { FoundedAt = stream.FoundedAt })
         {
             Service = "the backup service",
             Timeout = Route.QueryTimeout,
             ToReply = static answer => answer switch
             {
                 PeerLinkCommands.Accept accept => Reply.Done([.. ParametersOf(accept)]),
-                PeerLinkCommands.Refuse refuse => Reply.Failed(refuse.Code, refuse.Msg),
+                PeerLinkCommands.Refuse refuse => ReplyTo(refuse),
                 _ => null,
             },
         };
 
     /// <summary>Whether a stream concerns a local store, and not the fleet store.</summary>
     public static bool IsLocal(BackupStreamRequest stream) => stream.Use != StreamUse.Forward && FleetPartitions.NumberOf(stream.Origin) is null;
+
+    /// <summary>Returns the workers that a refusal names, because they may have the store that its sender lacks.</summary>
+    public static IEnumerable<string> WorkersIn(Reply refusal) => (refusal.Find(Workers) ?? "").Split(',').Where(NodeFolder.IsNode);
+
+    /// <summary>Whether a node is the only voter, and other machines can join it. With an empty disk, it cannot tell that its fleet is new.</summary>
+    public static bool IsSoleVoter(NodeContext node)
+    {
+        var (settings, gateway) = (node.Settings, node.Get<GatewaySettings>());
+        return settings is { RunsManager: true, RunsWorker: true, IsAdvertisedButLoopbackOnly: false } && !NodeSettings.IsLoopback(settings.ClustersHost)
+            && VoterNames.Of(gateway, SelfAddress.Of(gateway)) is { Voters.Length: 1, Rank: 0 };
+    }
+
+    private static Reply ReplyTo(PeerLinkCommands.Refuse refuse) =>
+        Reply.Failed(refuse.Code, refuse.Msg, refuse.Workers is { } workers ? [new Parameter(Workers, string.Join(',', workers))] : []);
 
     private static IEnumerable<Parameter> ParametersOf(PeerLinkCommands.Accept accept)
     {
@@ -66,7 +82,8 @@ internal static class StoreWiring
             yield return new Parameter("lease", ((int)lease.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
     }
 
-    private static StoreOptions ToOptions(NodeSettings settings, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
+    private static StoreOptions ToOptions(
+        NodeSettings settings, bool isSoleVoter, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
     {
         Node = settings.Node,
         Host = settings.ClustersHost,
@@ -84,6 +101,7 @@ internal static class StoreWiring
             Acks = settings.Backup.Acks,
             Degrades = settings.Backup.Degrades,
             IsStandalone = !settings.ClustersSwitch,
+            IsSoleVoter = isSoleVoter,
         },
         AdoptAfter = settings.Backup.AdoptAfter,
         Stores = stores,

@@ -396,7 +396,7 @@ internal sealed class PrimaryActor : PartActor
     /// <summary>Another worker is the primary. A partition keeps its store until this worker has stored that fact (B14).</summary>
     private void StepDown(Ownership ownership)
     {
-        var order = _earlyOrder;
+        var order = _earlyOrder ?? (ownership.IsReclaimed && ownership.Primary.Node == _options.Node ? new PrimaryCommands.TakeOver(IsForced: false) : null);
         _earlyOrder = null;
         if (_options.Origin != _options.Node || order is not null)
             Log.Info("The primary of {Origin} is now {Node}", _options.Origin, ownership.Primary.Node);
@@ -426,7 +426,7 @@ internal sealed class PrimaryActor : PartActor
 
     private void GiveUp(FailoverEvents.Failed failed)
     {
-        if (failed.Primary is { } ownership && ownership.Primary.Node != _options.Node)
+        if (failed.Primary is { } ownership && (ownership.Primary.Node != _options.Node || (ownership.IsReclaimed && _directory.Disk is not null)))
         {
             Log.Info("The data of {Origin} is not served here: {Reason}", _options.Origin, failed.Reason);
             StepDown(ownership);

@@ -331,7 +331,12 @@ internal sealed class PrimaryReplicas : IDisposable
         connection.Dialing = address;
         var dialer = connection.OwnLinkUntil is null ? _options.SharedLinks ?? _options.Gateway : _options.Gateway;
         dialer.Tell(
-            new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node) { IsForReserved = _options.Loop is not null, Peer = node },
+            new PeerLinkCommands.Dial(address, _options.Origin, StreamUse.Copy, _options.Node)
+            {
+                IsForReserved = _options.Loop is not null,
+                Peer = node,
+                FoundedAt = State.FoundedAt,
+            },
             _self);
     }
 

@@ -127,7 +127,12 @@ internal sealed class StoreDirectory(PrimaryOptions options, ILoggingAdapter log
         if (Disk is not null && primary.Set.Has(new ReplicaId(options.Node, Disk.File.Store)) && TryDemote())
             return;
         if (Disk is { File: { Set: { } set } file } && (primary.Number <= file.Term.Ownership || primary.Set.Version <= set.Version))
-            SetAside($"{primary.Primary.Node} became its primary after the managers had lost their data");
+        {
+            SetAside(primary.IsReclaimed
+                ? "it was created while the managers had lost their data, and a replica has the earlier store"
+                : $"{primary.Primary.Node} became its primary after the managers had lost their data");
+        }
+
         Clear();
     }
 

@@ -46,6 +46,7 @@ internal sealed class ReplicaActor : PartActor
     private readonly SnapshotReceiver _snapshot;
     private readonly ReplicaSpace _space;
     private readonly SilentReplica _silence;
+    private readonly EarlierStore? _earlier;
 
     // The newest link of each worker. Messages on an older link may be stale.
     private readonly Dictionary<string, IActorRef> _links = [];
@@ -74,6 +75,7 @@ internal sealed class ReplicaActor : PartActor
         _snapshot = new SnapshotReceiver(options.Disk);
         _space = new ReplicaSpace(options, Log);
         _silence = new SilentReplica(options, Self);
+        _earlier = options.Local is var (origins, time) ? new EarlierStore(options, origins, time, Self, Log) : null;
         var self = Self;
         _offloaded = new Offloaded<Action>(options.Disk, () => self.Tell(new Resume(), ActorRefs.NoSender));
         _synced = () => self.Tell(Synced.Instance, ActorRefs.NoSender);
@@ -92,6 +94,7 @@ internal sealed class ReplicaActor : PartActor
 
     protected override void PostStop()
     {
+        _earlier?.EndReport();
         _options.Disk.StopTicks(Self);
         _options.Disk.Offload(_snapshot.Dispose);
         _storeReader?.Dispose();
@@ -146,7 +149,14 @@ internal sealed class ReplicaActor : PartActor
                 _storeReader.End(ended.Link);
                 _waitingFences.Remove(ended.Link);
                 break;
-            case GatewayEvents.RegisterAnswered when _silence.Judge(message, _state, Now) is { } fate:
+            case ReplicaCommands.Founded founded:
+                _earlier?.NoteFounding(founded.At);
+                break;
+            case ReplicaCommands.Reclaim:
+                _earlier?.Choose();
+                break;
+            case GatewayEvents.RegisterAnswered
+                when (_earlier?.Judge(message, _state, _disk.Log.Index) ?? _silence.Judge(message, _state, _disk.Log.Index, Now)) is { } fate:
                 Context.Parent.Tell(fate);
                 break;
             case GatewayEvents.RegisterAnswered or Resume:
@@ -352,7 +362,8 @@ internal sealed class ReplicaActor : PartActor
     {
         var now = Now;
         var (verdict, state) = ReplicaRules.AcceptTerm(_state, term, _options.Lease?.Grant(now) ?? _options.Rules.Lease, now);
-        verdict = _space.Refusal is null ? verdict : ReplicaVerdict.Broken;
+        var refusal = _earlier?.Refuses(_state, _disk.Log.Index, term) == true ? EarlierStore.Refusal : _space.Refusal;
+        verdict = refusal is null ? verdict : ReplicaVerdict.Broken;
         if (verdict == ReplicaVerdict.Accepted)
         {
             Promise(state);
@@ -360,7 +371,7 @@ internal sealed class ReplicaActor : PartActor
             return true;
         }
 
-        link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Refusal(_state, verdict, _space.Refusal, term.ToPeer(), sent)));
+        link.Tell(new PeerLinkCommands.Send(ReplicaReplies.Refusal(_state, verdict, refusal, term.ToPeer(), sent)));
         return false;
     }
 
@@ -531,6 +542,7 @@ internal sealed class ReplicaActor : PartActor
     {
         _silence.IsInTheWay = _space.IsFull && _options.Space.HasShrunk;
         _silence.ReadRegisterIfDue(_state, Now);
+        _earlier?.ReadRegisterIfDue(_state, _disk.Log.Index, Now);
         _disk.BeginToApply(_state.Committed);
         _space.Measure();
         if (_space.IsFull)

@@ -22,6 +22,12 @@ internal static class ReplicaCommands
     public sealed record Promote(string Store, long Ownership, ImmutableArray<RecordGroup> Tail, EnginePlace Target, IActorRef ReplyTo)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    /// <summary>A primary that is about to link has founded its store at this time, in Unix milliseconds.</summary>
+    public sealed record Founded(long At) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
+    /// <summary>An operator chooses this replica of an <see cref="EarlierStore"/>. <see cref="ReplicaEvents.Reclaimed"/> follows.</summary>
+    public sealed record Reclaim : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+
     /// <summary>Deletes the store, and stops the actor.</summary>
     public sealed record Delete : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 }
@@ -31,6 +37,9 @@ internal static class ReplicaEvents
 {
     /// <summary>The replica is no longer needed and can be deleted.</summary>
     public sealed record Released(string Origin) : IOriginMessage, INoSerializationVerificationNeeded;
+
+    /// <summary>The register names only this replica, and this worker is to take the store over.</summary>
+    public sealed record Reclaimed(string Origin) : INoSerializationVerificationNeeded;
 
     /// <summary>The reply to <see cref="ReplicaCommands.Promote"/>. <c>Failure</c> is null on success.</summary>
     public sealed record PromotionEnded(string? Failure) : INoSerializationVerificationNeeded, IDeadLetterSuppression;

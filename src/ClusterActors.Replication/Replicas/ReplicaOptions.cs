@@ -1,3 +1,4 @@
+using ClusterActors.Actors.Backup;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 
@@ -11,6 +12,9 @@ internal sealed record ReplicaOptions : StoreActorOptions
 
     /// <summary>The lease to grant; null if every primary has that of <see cref="StoreActorOptions.Rules"/>.</summary>
     public ReplicaLease? Lease { get; init; }
+
+    /// <summary>Where the replica of a local store reports an <see cref="EarlierStore"/>, and the wall clock; null for a partition.</summary>
+    public (OriginStatusTable Origins, TimeProvider Time)? Local { get; init; }
 
     /// <summary>Receives the time of each message from the primary; null if that is not needed.</summary>
     public ReplicaPulse? Pulse { get; init; }

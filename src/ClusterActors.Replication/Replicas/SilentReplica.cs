@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Replication.Failover;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Store.Log;
 
 namespace ClusterActors.Replication.Replicas;
 
@@ -33,7 +34,7 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
     }
 
     /// <summary>Handles the register's reply. Returns the event for the replica's supervisor, or null.</summary>
-    public object? Judge(object answer, ReplicaState state, TimeSpan now)
+    public object? Judge(object answer, ReplicaState state, LogIndex log, TimeSpan now)
     {
         if (_register.ParseReply(answer) is not RegisterAnswer.Found { Value: { Active: var active, Issued: var issued } register })
             return null;
@@ -42,8 +43,8 @@ internal sealed class SilentReplica(ReplicaOptions plan, IActorRef self)
         if (active is null && !register.IsRetired)
             return null;
 
-        // So may one that has forgotten the replica's primary.
-        if (issued < state.Promised.Ownership)
+        // So may one that has forgotten the replica's primary, or its whole store.
+        if (issued < state.Promised.Ownership || EarlierStore.IsLeftOut(register, new ReplicaId(plan.Node, state.Store), log))
             return null;
         var silence = SilenceOf(state, now);
         if (active is not null && active.Set.Has(new ReplicaId(plan.Node, state.Store)))

@@ -30,6 +30,9 @@ internal sealed record BackupRules
     /// <summary>Whether the server is standalone, so that there are no replicas and no other primary.</summary>
     public bool IsStandalone { get; init; }
 
+    /// <summary>Whether this worker is the only voter of a fleet that other machines can join (rule B19).</summary>
+    public bool IsSoleVoter { get; init; }
+
     /// <summary>Whether the origin is a partition, whose replicas and takeovers the leader's planner chooses (rule B12).</summary>
     public bool IsPlaced { get; init; }
 
@@ -64,6 +67,12 @@ internal sealed record BackupRules
 
     /// <summary>How long a new origin waits for workers that may have a replica to connect to a manager that has just started.</summary>
     public TimeSpan SurveyDelay => Lease / 5;
+
+    /// <summary>How long the only voter waits for another worker before it creates a store (rule B19).</summary>
+    public TimeSpan FoundingDelay => Lease * 9;
+
+    /// <summary>How long after its creation a store yields to an older one that the voters had lost.</summary>
+    public TimeSpan YieldFor => Lease * 120;
 
     /// <summary>
     /// The backoff after a failed register query. It starts short, because a new fleet elects a leader quickly.

@@ -18,14 +18,18 @@ internal static class FailoverRules
     {
         (FailoverPhase.Finished, _) => FailoverStep.Of(state),
         (_, FailoverInput.RegisterAnswered answered) => HandleRegisterAnswer(state, answered.Answer, now),
-        (FailoverPhase.Reading or FailoverPhase.Checking or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced => Force(state, now),
+        (FailoverPhase.Reading or FailoverPhase.Checking or FailoverPhase.Surveying or FailoverPhase.Fencing, FailoverInput.Forced) when !state.IsForced =>
+            Force(state, now),
         (FailoverPhase.Checking or FailoverPhase.Surveying, FailoverInput.Replied replied) =>
-            Decide(state.With(replied.Node, replied.Store).WithObservedPromise(replied.Store, now), now),
+            Decide(
+                state.With(replied.Node, replied.Store).WithObservedPromise(replied.Store, now) with { Remembered = state.Remembered.Union(replied.Remembers) },
+                now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store is null || replied.Store.Promised == new LogTerm(state.Ownership, 0) =>
             Decide(state.With(replied.Node, replied.Store), now),
         (FailoverPhase.Fencing, FailoverInput.Replied replied) when replied.Store!.Promised.Ownership >= state.Ownership =>
             Wait(state.WithObservedPromise(replied.Store, now), now),
-        (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null => RestartRules.HandleWorkers(state, listed, now),
+        (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null || state.IsFounding =>
+            RestartRules.HandleWorkers(state, listed, now),
         (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Own: null } =>
             GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) =>
@@ -70,7 +74,7 @@ internal static class FailoverRules
     // A takeover that waits for stores keeps its number, and now asks all workers.
     private static FailoverStep Force(FailoverState state, TimeSpan now)
     {
-        state = state with { IsOrdered = true, IsForced = true, MayResume = false, Succession = null, YieldsUntil = default };
+        state = state with { IsOrdered = true, IsForced = true, MayResume = false, Succession = null, YieldsUntil = default, Surveyed = null };
         return state.Phase == FailoverPhase.Fencing ? Fence(state, now) : Retry(state, now, TimeSpan.Zero);
     }
 
@@ -93,7 +97,7 @@ internal static class FailoverRules
         var step = Decide(state with { DueAt = now + state.Rules.RegisterPollInterval }, now);
         return step.State switch
         {
-            { Phase: FailoverPhase.Surveying, Surveyed: null } => step.Then(FailoverEffect.ListWorkers.Instance),
+            { Phase: FailoverPhase.Surveying } and ({ Surveyed: null } or { IsFounding: true }) => step.Then(FailoverEffect.ListWorkers.Instance),
             { Phase: FailoverPhase.Checking or FailoverPhase.Fencing, IsQueryInFlight: false } => Read(step),
             _ => step,
         };
@@ -151,7 +155,12 @@ internal static class FailoverRules
 
         // What a survey has found is not written, because it may be the leftover of an attempt that never served.
         var register = state.IsSurveyed ? found.Value : state.Register;
-        return Change(state, FailoverPhase.Issuing, found.Revision, (register with { Issued = Math.Max(state.Register.Issued, state.Seen) }).Issue());
+        register = register with { Issued = Math.Max(state.Register.Issued, state.Seen) };
+
+        // A forced store must not pass for a founded one, which would yield to an older replica (rule B19).
+        if (state is { IsForced: true, Rules.IsPlaced: false })
+            register = register with { Issued = Math.Max(register.Issued, Ownership.First), FoundedAt = null };
+        return Change(state, FailoverPhase.Issuing, found.Revision, register.Issue());
     }
 
     private static FailoverStep Change(FailoverState state, FailoverPhase phase, long revision, OriginRegister value) =>
@@ -227,6 +236,8 @@ internal static class FailoverRules
     {
         if (state.Own is { } own && active.Set.Has(own.Id))
             return $"the store on {state.Node} must first continue as a replica of {active.Primary.Node}";
+        if (state is { Own: not null, IsSurveyed: false } && active.IsReclaimed)
+            return "a replica has older data of this name";
         if (active.Primary.Node != state.Node && state.Succession is { } order)
         {
             var isDue = active.Primary.Node == order.Primary && (order.IsPlanned || (active.Set.Needed > 0 && active.Set.Has(state.Node)));

@@ -64,6 +64,15 @@ internal sealed record FailoverState
     /// <summary>The workers that are searched for replicas; null until they are known.</summary>
     public ImmutableArray<string>? Surveyed { get; init; }
 
+    /// <summary>The workers that the searched ones remember, whether or not the leader lists them.</summary>
+    public ImmutableSortedSet<string> Remembered { get; init; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    /// <summary>Whether this worker has no store, and may have lost the registers with the same disk (rule B19).</summary>
+    public bool IsFounding => this is { Rules.IsSoleVoter: true, Own: null, IsForced: false };
+
+    /// <summary>The other workers that are listed or remembered, and have not said whether they have a replica.</summary>
+    public IEnumerable<string> Unsearched => Remembered.Union(Surveyed ?? []).Where(node => node != Node && !Replies.ContainsKey(node));
+
     /// <summary>What that search has found, in place of the register; null before.</summary>
     public OriginRegister? Found { get; init; }
 
@@ -235,7 +244,11 @@ internal abstract record FailoverInput
     public sealed record RegisterAnswered(RegisterAnswer Answer) : FailoverInput;
 
     /// <summary>A worker has replied to a probe or fence. <c>Store</c> is null if it has no store of the origin.</summary>
-    public sealed record Replied(string Node, Witness? Store) : FailoverInput;
+    public sealed record Replied(string Node, Witness? Store) : FailoverInput
+    {
+        /// <summary>The workers that one without a store remembers.</summary>
+        public IEnumerable<string> Remembers { get; init; } = [];
+    }
 
     /// <summary>The workers that could have a replica, and whether all have had time to register.</summary>
     public sealed record WorkersListed(ImmutableArray<string> Nodes, bool IsSettled) : FailoverInput;

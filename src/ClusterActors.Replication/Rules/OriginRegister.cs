@@ -19,6 +19,9 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
     /// <summary>Whether an operator has given the store up. The next change removes the mark (see <see cref="Retirement"/>).</summary>
     public bool IsRetired { get; init; }
 
+    /// <summary>The <see cref="PrimaryState.FoundedAt"/> of a local store's first primary; null if it is not known.</summary>
+    public long? FoundedAt { get; init; }
+
     /// <summary>The register of an origin that never had a primary.</summary>
     public static OriginRegister Empty { get; } = new(0, null);
 
@@ -38,6 +41,7 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
             return new OriginRegister(root.Whole("issued", 0, long.MaxValue), root.OrNull("active") is { } active ? ReadOwnership(active) : null)
             {
                 Fleet = root.TryGetProperty("fleet", out _) ? root.Text("fleet") : null,
+                FoundedAt = root.TryGetProperty("founded", out _) ? root.Whole("founded", 0, long.MaxValue) : null,
                 IsRetired = root.TryGetProperty("retired", out var mark) && mark.ValueKind == JsonValueKind.True,
             };
         }
@@ -71,6 +75,8 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
             json.WriteNumber("issued", Issued);
             if (Fleet is not null)
                 json.WriteString("fleet", Fleet);
+            if (FoundedAt is { } founded)
+                json.WriteNumber("founded", founded);
             if (Active is null)
             {
                 json.WriteNull("active");
@@ -103,6 +109,16 @@ internal sealed record OriginRegister(long Issued, Ownership? Active)
 /// <param name="Set">The in-sync replicas.</param>
 internal sealed record Ownership(long Number, ReplicaId Primary, ReplicaSet Set)
 {
+    /// <summary>The number of a store that was created, without force, because no earlier one was found (rule B19).</summary>
+    public const long First = 1;
+
+    /// <summary>The store id of a primary whose disk is lost, in an entry that is made from its replicas.</summary>
+    public const string LostStore = "lost";
+
+    /// <summary>Whether a replica has put this entry in place of that of a younger store (rule B19).</summary>
+    [JsonIgnore]
+    public bool IsReclaimed => Primary.Store == LostStore;
+
     /// <summary>Orders the entries of one register: by ownership number, and then by the version of the set.</summary>
     [JsonIgnore]
     public long Rank => (Number << 32) + Set.Version;

@@ -98,6 +98,14 @@ internal sealed record PrimaryState
     /// <summary>Whether it will never serve in this term: it is fenced, or was outbid before the register named it.</summary>
     public bool IsSuperseded => IsFenced || (Set is null && ContestedSince is not null);
 
+    /// <summary>
+    /// When this local store was created because no earlier one was found, in Unix milliseconds (rule B19). It is null once the store
+    /// has another ownership number, or the log has lost that record.
+    /// </summary>
+    public long? FoundedAt => !Rules.IsPlaced && Term.Ownership == Ownership.First && Log.Base.Term.Ownership == 0
+        ? Log.Terms.Where(first => first.Term.Ownership == Ownership.First).Min(first => (long?)first.Term.Start)
+        : null;
+
     /// <summary>The state that must survive a crash.</summary>
     public StoreMetadata File => new(Self.Store, Term, Promised, Set, Next);
 

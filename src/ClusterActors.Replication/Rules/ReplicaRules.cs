@@ -87,6 +87,9 @@ internal static class ReplicaRules
     /// </summary>
     public static bool IsContradicted(ReplicaState state, long kept) => kept < state.Committed;
 
+    /// <summary>Whether a log has writes that were replicated before a store of the same name was founded (rule B19).</summary>
+    public static bool Predates(LogIndex log, long? foundedAt) => log.Last.Term.Ownership > 0 && log.Last.Term.Start < foundedAt && HasWritesAfter(log, 0);
+
     /// <summary>Whether a log has writes after a sequence. The first record of a term is none, and a failed takeover leaves only that.</summary>
     public static bool HasWritesAfter(LogIndex log, long sequence) =>
         log.Last.Sequence - sequence > log.Terms.Count(first => first.Sequence > sequence && log.TermAt(first.Sequence - 1) < first.Term);

@@ -9,8 +9,6 @@ namespace ClusterActors.Replication.Rules;
 /// </summary>
 internal static class RestartRules
 {
-    private const string LostStore = "lost";
-
     /// <summary>Starts the comparison; null if the register rules out that this worker resumes.</summary>
     /// <param name="state">A state with an own store and the register.</param>
     /// <param name="now">Read before the call.</param>
@@ -70,13 +68,23 @@ internal static class RestartRules
         if (state.Surveyed is not { } nodes || (!nodes.All(state.Replies.ContainsKey) && now < state.FirstRequestAt + state.Rules.ForcedAfter))
             return step;
         Witness[] stores = [.. state.Replies.Values.OfType<Witness>().Where(store => store.Last != LogPoint.Beginning).Take(ReplicaSet.MaxReplicas)];
+        if (stores.Length == 0 && AwaitsWorkers(state, now))
+            return step;
         var found = stores.Length == 0
             ? OriginRegister.Empty
             : new OriginRegister(
                 state.Seen,
-                new Ownership(Math.Max(1, state.Seen), new ReplicaId(state.Node, LostStore), new ReplicaSet(0, 1, [.. stores.Select(store => store.Id)])));
+                new Ownership(
+                    Math.Max(1, state.Seen), new ReplicaId(state.Node, Ownership.LostStore), new ReplicaSet(0, 1, [.. stores.Select(store => store.Id)])));
         return FailoverRules.Retry(state with { Found = found }, now, TimeSpan.Zero);
     }
+
+    /// <summary>
+    /// The only voter starts empty when every worker that is known to exist has replied. If it knows of none, it waits for a while,
+    /// because it cannot tell that it is alone (rule B19).
+    /// </summary>
+    private static bool AwaitsWorkers(FailoverState state, TimeSpan now) => state.IsFounding
+        && (state.Unsearched.Any() || (state.Replies.Keys.All(node => node == state.Node) && now < state.StartedAt + state.Rules.FoundingDelay));
 
     private static FailoverStep Ask(FailoverState state, FailoverPhase phase, TimeSpan now) =>
         FailoverStep.Of(state with { Phase = phase, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval });

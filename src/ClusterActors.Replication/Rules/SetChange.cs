@@ -64,7 +64,11 @@ internal static class SetChange
             return step.With(state with { IsQueryInFlight = true }).Then(PrimaryEffect.Read.Instance);
         if (Proposal(state, now) is not { } set || register.Value.Issued != state.Term.Ownership)
             return step.With(state);
-        var value = register.Value with { Active = new Ownership(state.Term.Ownership, state.Self, set) };
+        var value = register.Value with
+        {
+            Active = new Ownership(state.Term.Ownership, state.Self, set),
+            FoundedAt = state.FoundedAt ?? register.Value.FoundedAt,
+        };
         return step.With(state with { IsQueryInFlight = true, Register = null }).Then(new PrimaryEffect.Change(register.Revision, value));
     }
 

@@ -24,6 +24,18 @@ public sealed class QuietStartSpecs
         Assert.Equal(creator, plan.Rows.Single().Successor);
     }
 
+    [Theory]
+    [InlineData("w1", "w1", 8, true)]
+    [InlineData("w1", "w1", 9, false)] // it is alone
+    [InlineData("w1", "w2", 0, false)]
+    [InlineData(null, "w1", 0, false)]
+    public void The_only_voter_creates_no_store_until_another_worker_has_reported_or_the_delay_is_over(string? voter, string other, int leases, bool waits)
+    {
+        var facts = (Empty with { Rules = Rules with { SoleVoter = voter } }).With(ReportOf("w1")).With(ReportOf(other));
+
+        Assert.Equal(waits, facts.At(Rules.Lease * leases).AwaitsWorkers());
+    }
+
     [Fact]
     public void A_new_leader_lets_a_worker_finish_the_partition_that_it_is_creating()
     {

@@ -3,6 +3,7 @@ using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Hosting;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
@@ -44,11 +45,11 @@ public sealed class PeerDialSpecs : IAsyncLifetime
         var asker = _pair!.Dial();
         var (_, link) = await _pair.Keeper.Backup.NextAsync<PeerLinkEvents.Offered>();
 
-        link.Tell(new PeerLinkCommands.Refuse(FailureCode.NoCapacity, "no room for another copy"));
+        link.Tell(new PeerLinkCommands.Refuse(FailureCode.NoCapacity, "no room for another copy") { Workers = ["w-2", "w-3"] });
 
-        Assert.Equal(
-            new PeerLinkEvents.Failed(_pair.Address, "no-capacity: 'no room for another copy'") { RefusalCode = "no-capacity" },
-            (await asker.NextAsync<PeerLinkEvents.Failed>()).Message);
+        var failed = (await asker.NextAsync<PeerLinkEvents.Failed>()).Message;
+        Assert.Equal((_pair.Address, "no-capacity: 'no room for another copy'", "no-capacity"), (failed.Address, failed.Reason, failed.Refusal?.Code));
+        Assert.Equal(["w-2", "w-3"], StoreWiring.WorkersIn(failed.Refusal!));
     }
 
     [Fact]
