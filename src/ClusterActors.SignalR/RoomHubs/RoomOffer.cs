@@ -77,7 +77,7 @@ public sealed class RoomOffer
     }
 
     /// <summary>Lets a page watch the room's <see cref="IRoomView{TView}"/>.</summary>
-    /// <param name="policy">An authorization policy that the user must meet when the watch begins. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <param name="policy">An authorization policy that the user must meet while the watch lasts. Its resource is the <see cref="PageCaller"/>.</param>
     /// <param name="shared">Whether all users get one view, which the room computes once, for an empty viewer. By default the viewer is the user.</param>
     /// <exception cref="InvalidOperationException">The room has no view, the view is offered already, or the policy is unknown.</exception>
     public RoomOffer View(string? policy = null, bool shared = false)
@@ -91,7 +91,7 @@ public sealed class RoomOffer
 
     /// <summary>Lets a page follow the room's history, including the entries that are replaced or erased.</summary>
     /// <typeparam name="TEntry">The type of the entries. For several kinds of entries, name their abstract base class.</typeparam>
-    /// <param name="policy">An authorization policy that the user must meet when the stream begins. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <param name="policy">An authorization policy that the user must meet while the stream lasts. Its resource is the <see cref="PageCaller"/>.</param>
     /// <exception cref="InvalidOperationException">The history is offered already, or the policy is unknown.</exception>
     public RoomOffer History<TEntry>(string? policy = null)
         where TEntry : notnull
