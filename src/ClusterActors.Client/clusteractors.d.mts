@@ -179,11 +179,11 @@ export interface CommandOptions {
  * no work, throw a `RoomException` with `RoomError.Refused`.
  */
 export interface CommandError extends Error {
-  /** The code of the refusal, if it has one, or `outcome-unknown`. */
+  /** The code of the refusal, if it has one. Without a result, it is `outcome-unknown`, or `failed` or `unavailable` if nothing has changed. */
   code?: string;
   /**
-   * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. Only a refusal of the first
-   * attempt can prove it, and a hub's own `HubException` never does.
+   * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. Each attempt that was sent
+   * needs that proof. A lost reply and a hub's own exception never give it.
    */
   mayHaveHappened: boolean;
 }
@@ -191,7 +191,7 @@ export interface CommandError extends Error {
 /**
  * Invokes a hub method with a key after `args`, and repeats it with that key until it has a result. The hub method passes the key to
  * `CallOnceAsync`, so the command takes effect once. It waits for the connection. The commands of a connection are sent in order, and
- * repeated in order. It rejects with a `CommandError` as soon as it is refused, and after `timeout` if its outcome is unknown.
+ * repeated in order. It rejects with a `CommandError` as soon as it is refused, and after `timeout` if it has no result.
  * If the connection's user changes meanwhile, it rejects with the code `user-changed`.
  *
  * It gives up early after four attempts on which the hub throws or closes the connection. `MaximumParallelInvocationsPerClient`

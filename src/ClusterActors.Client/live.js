@@ -607,13 +607,16 @@ globalThis.ClusterActors = (() => {
   const unserializable = (method, mayHaveHappened, cause) =>
     commandError(`${method}: an argument cannot be serialized. ${cause?.message ?? cause}`, "invalid-argument", mayHaveHappened, cause);
 
-  // A refusal is a prefix, the application's reason, and an ending with its code. One prefix proves that the attempt has changed nothing.
+  // A refusal is a prefix, the application's reason, and an ending with its code.
   // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
   const refusalPrefix = new RegExp(
     "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
-    + "|unexpected error occurred invoking '(?:(?<proof>a command that has changed nothing)|[^']*)' on the server)\\. HubException: ");
+    + "|unexpected error occurred invoking '[^']*' on the server)\\. HubException: ");
   const refusalParts = /^(?<reason>.*?)(?<ending> \((?<code>[\w.-]{1,64})?(?:; may have happened)?\))?$/s;
   const noResult = "The room has given no result. (outcome-unknown)";
+
+  // Any error that begins like this proves that its attempt has changed nothing.
+  const proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server.";
 
   // SignalR has these words for a method that it has not run.
   const isNotInvoked = error => /^(Failed to invoke|The client attempted to invoke the streaming) '/.test(error.message);
@@ -621,25 +624,23 @@ globalThis.ClusterActors = (() => {
   // SignalR closes the connection with these words when it cannot read a message, such as one that is too large. A proxy has a status for that.
   const isUnreadable = error => /^Server returned an error on close: Connection closed with an error/.test(error.message) || error.statusCode === 413;
 
-  const noOutcome = { kind: "no outcome" }, fault = { kind: "fault" };
+  const noOutcome = { kind: "no outcome" };
 
   // Tells what the error of an invocation means for its command. The .NET client has the same rules, and both pass command-histories.json.
   function failureOf(error, connection, isOldServer) {
     if (!(error instanceof Error)) return noOutcome;
     const prefix = refusalPrefix.exec(error.message);
     const text = error.message.slice(prefix?.[0].length);
-    if (prefix && text === noResult) return noOutcome;
-    if (isUnexpected(error) || isUnreadable(error)) return fault;
+    const hasProof = error.message.startsWith(proof);
+    if (prefix && text === noResult) return { ...noOutcome, hasProof };
+    if (isUnexpected(error) || isUnreadable(error)) return { kind: "fault", hasProof };
     if (!prefix && (connection.state !== "Connected" || isClosedByServer(error))) return noOutcome;
 
     // A room's refusal has no prefix in version 0.10, but it always has the ending. Any other error may be that of a request of the transport.
     const { reason, ending, code } = refusalParts.exec(text).groups;
     if (!prefix && !isNotInvoked(error) && !(isOldServer && ending && error.constructor === Error)) return noOutcome;
-    return { kind: "refusal", reason, code, hasProof: prefix?.groups.proof !== undefined || isNotInvoked(error) };
+    return { kind: "refusal", reason, code, hasProof: hasProof || isNotInvoked(error) };
   }
-
-  // Decides the outcome of a refused command. Each attempt before the refused one has ended without an outcome.
-  const mayHaveHappenedAfter = ({ hasProof, code }, attempts) => !hasProof || attempts > 1 || code === outcomeUnknown;
 
   // Returns the reason of a signal with mayHaveHappened. Commands that share a signal share its reason, so it stays true once it is.
   function abortError(reason, mayHaveHappened) {
@@ -746,11 +747,12 @@ globalThis.ClusterActors = (() => {
       }
 
       // The phases are "waiting", "sent" and "delaying". The deadline is on the clock of the day, which goes on while the device sleeps.
-      const entry = { method, args, number: ++this.#lastNumber, deadline: Date.now() + timeout, phase: "waiting", attempts: 0, faults: 0 };
+      // Doubts are the attempts that are in flight, or have ended without a proof that they have changed nothing.
+      const entry = { method, args, number: ++this.#lastNumber, deadline: Date.now() + timeout, phase: "waiting", attempts: 0, doubts: 0, faults: 0 };
       entry.login = this.#logins.current();
       const result = new Promise((resolve, reject) => Object.assign(entry, { resolve, reject }));
       const timer = setTimeout(() => this.#giveUp(entry), timeout);
-      const abort = () => this.#fail(entry, abortError(signal.reason, entry.attempts > 0));
+      const abort = () => this.#fail(entry, abortError(signal.reason, entry.doubts > 0));
       signal?.addEventListener("abort", abort);
       this.#commands.add(entry);
       this.#monitor.listeners.add(this.#listener);
@@ -780,6 +782,7 @@ globalThis.ClusterActors = (() => {
       if (Date.now() >= entry.deadline) return this.#giveUp(entry);
       entry.phase = "sent";
       entry.attempts++;
+      entry.doubts++;
       entry.key ??= `command(${this.#page}${entry.login.tag && `-user-${entry.login.tag}`},${entry.number},${oldest})`;
       let hasFailedAtOnce;
       try {
@@ -790,7 +793,7 @@ globalThis.ClusterActors = (() => {
       } catch (error) {
         entry.lastError = error;
         const failure = failureOf(error, this.#connection, entry.login.tag === "");
-        if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.attempts > 1, error));
+        if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.doubts > 1, error));
         else this.#endUnlessRepeatable(entry, failure);
         if (!this.#commands.has(entry)) return;
         entry.phase = "delaying";
@@ -802,9 +805,11 @@ globalThis.ClusterActors = (() => {
     }
 
     #endUnlessRepeatable(entry, failure) {
+      if (failure.hasProof) entry.doubts--;
       if (failure.kind === "refusal") {
-        this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappenedAfter(failure, entry.attempts), entry.lastError));
-      } else if (failure === fault && ++entry.faults >= maxFaults) {
+        const mayHaveHappened = entry.doubts > 0 || failure.code === outcomeUnknown;
+        this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappened, entry.lastError));
+      } else if (failure.kind === "fault" && ++entry.faults >= maxFaults) {
         this.#giveUp(entry);
       }
     }
@@ -812,7 +817,10 @@ globalThis.ClusterActors = (() => {
     #giveUp(entry) {
       const { method, lastError } = entry;
       const reason = withAdvice(String(lastError?.message ?? lastError ?? "There was no result in time."));
-      this.#fail(entry, commandError(`${method}: outcome unknown. ${reason}`, outcomeUnknown, true, lastError));
+      const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown]
+        : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"]
+        : ["the server was not available. Nothing has changed.", "unavailable"];
+      this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
     }
 
     #fail(entry, error) {

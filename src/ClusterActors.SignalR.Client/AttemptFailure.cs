@@ -6,6 +6,9 @@ namespace ClusterActors.SignalR.Client;
 /// <summary>What the error of one invocation means for its command. live.js has the same rules, and both pass command-histories.json.</summary>
 internal abstract partial record AttemptFailure
 {
+    /// <summary>Whether the server states that this attempt has changed nothing.</summary>
+    public bool HasProof { get; private init; }
+
     /// <summary>The connection is lost, or the room has given no result. The command is repeated until its timeout.</summary>
     public sealed record NoOutcome : AttemptFailure;
 
@@ -15,13 +18,9 @@ internal abstract partial record AttemptFailure
     /// <summary>The server has refused the attempt, which ends the command.</summary>
     /// <param name="Reason">The text for the user.</param>
     /// <param name="Code">The code, if it has one.</param>
-    /// <param name="HasProof">Whether the server states that this attempt has changed nothing.</param>
-    public sealed record Refusal(string Reason, string? Code, bool HasProof) : AttemptFailure
-    {
-        /// <summary>Decides the outcome of the command. Each attempt before the refused one has ended without an outcome.</summary>
-        public bool MayHaveHappened(int attempts) => !HasProof || attempts > 1 || Code == CommandException.OutcomeUnknown;
-    }
+    public sealed record Refusal(string Reason, string? Code) : AttemptFailure;
 
+    private const string Proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server.";
     private const string NoResult = "The room has given no result. (outcome-unknown)";
 
     /// <summary>Reads an error. It looks for SignalR's words only at the start, where those of the application cannot be.</summary>
@@ -31,10 +30,11 @@ internal abstract partial record AttemptFailure
             return new NoOutcome();
         var prefix = RefusalPrefix().Match(message);
         var text = message[prefix.Length..];
+        var hasProof = message.StartsWith(Proof, StringComparison.Ordinal);
         if (prefix.Success && text == NoResult)
-            return new NoOutcome();
+            return new NoOutcome { HasProof = hasProof };
         if (FaultPrefix().IsMatch(message) && !prefix.Success)
-            return new Fault();
+            return new Fault { HasProof = hasProof };
         if (message.StartsWith("The server closed the connection with the following error: ", StringComparison.Ordinal))
             return new NoOutcome();
 
@@ -44,13 +44,13 @@ internal abstract partial record AttemptFailure
         if (!prefix.Success && !parts["ending"].Success && !isNotInvoked)
             return new Fault();
         var code = parts["code"].Success ? parts["code"].Value : null;
-        return new Refusal(parts["reason"].Value, code, HasProof: prefix.Groups["proof"].Success || isNotInvoked);
+        return new Refusal(parts["reason"].Value, code) { HasProof = hasProof || isNotInvoked };
     }
 
     // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
     [GeneratedRegex(
         "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
-        + @"|unexpected error occurred invoking '(?:(?<proof>a command that has changed nothing)|[^']*)' on the server)\. HubException: ")]
+        + @"|unexpected error occurred invoking '[^']*' on the server)\. HubException: ")]
     private static partial Regex RefusalPrefix();
 
     [GeneratedRegex(@"^(?<reason>.*?)(?<ending> \((?<code>[A-Za-z0-9._-]{1,64})?(?:; may have happened)?\))?\z", RegexOptions.Singleline)]

@@ -16,9 +16,10 @@ public sealed class CommandException(string message, Exception? innerException =
     public const string OutcomeUnknown = "outcome-unknown";
 
     /// <summary>The code of the refusal, if it has one, or <see cref="OutcomeUnknown"/>.</summary>
+    /// <remarks>A command that has ended without a result, and has certainly changed nothing, has <c>failed</c> or <c>unavailable</c>.</remarks>
     public string? Code { get; init; }
 
     /// <summary>Whether the command may have taken effect. It is false only if it is proven that nothing has changed.</summary>
-    /// <remarks>Only a refusal of the first attempt can prove it, and a hub's own <see cref="HubException"/> never does.</remarks>
+    /// <remarks>Each attempt that was sent needs that proof. A lost reply and a hub's own exception never give it.</remarks>
     public bool MayHaveHappened { get; init; }
 }

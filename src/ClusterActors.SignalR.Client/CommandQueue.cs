@@ -45,6 +45,9 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
 
         public int Attempts { get; set; }
 
+        /// <summary>The attempts that are in flight, or have ended without a proof that they have changed nothing.</summary>
+        public int Doubts { get; set; }
+
         public int Faults { get; set; }
 
         public Exception? LastFailure { get; set; }
@@ -52,12 +55,17 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         public void GiveUp(Exception? cause = null)
         {
             cause ??= LastFailure;
-            var message = $"{method}: outcome unknown. {WithAdvice(cause?.Message ?? "There was no result in time.")}";
-            Fail(message, CommandException.OutcomeUnknown, mayHaveHappened: true, cause);
+            var reason = WithAdvice(cause?.Message ?? "There was no result in time.");
+            if (Doubts > 0)
+                Fail($"{method}: outcome unknown. {reason}", CommandException.OutcomeUnknown, mayHaveHappened: true, cause);
+            else if (Faults >= MaxFaults)
+                Fail($"{method}: the room has failed. {reason}", "failed", mayHaveHappened: false, cause);
+            else
+                Fail($"{method}: the server was not available. Nothing has changed.", "unavailable", mayHaveHappened: false, cause);
         }
 
         public void FailUnserializable(Exception cause) =>
-            Fail($"{method}: an argument cannot be serialized. {cause.Message}", "invalid-argument", mayHaveHappened: Attempts > 1, cause);
+            Fail($"{method}: an argument cannot be serialized. {cause.Message}", "invalid-argument", mayHaveHappened: Doubts > 0, cause);
 
         public void Fail(string message, string? code, bool mayHaveHappened, Exception? cause) =>
             Result.TrySetException(new CommandException(message, cause) { Code = code, MayHaveHappened = mayHaveHappened });
@@ -93,7 +101,7 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         using var ended = new CancellationTokenSource();
         try
         {
-            using var timer = time.CreateTimer(_ => command.GiveUp(), null, limit, Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(_ => GiveUp(command), null, limit, Timeout.InfiniteTimeSpan);
             using var cancellation = cancel.Register(() => Cancel(command, cancel));
             _ = CheckAsync(command, ended.Token);
             return await command.Result.Task.ConfigureAwait(false);
@@ -128,11 +136,17 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         }
     }
 
-    // The lock keeps an attempt from beginning after the command has been reported as not sent.
+    // The lock keeps an attempt from beginning after the command has been reported as not having happened.
     private void Cancel(Command command, CancellationToken cancel)
     {
         lock (_gate)
-            command.Result.TrySetException(new CommandCanceledException(mayHaveHappened: command.Attempts > 0, cancel));
+            command.Result.TrySetException(new CommandCanceledException(mayHaveHappened: command.Doubts > 0, cancel));
+    }
+
+    private void GiveUp(Command command, Exception? cause = null)
+    {
+        lock (_gate)
+            command.GiveUp(cause);
     }
 
     private async Task CheckAsync(Command command, CancellationToken ended)
@@ -144,7 +158,7 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         }
         catch (Exception failure) when (failure is ObjectDisposedException or OperationCanceledException)
         {
-            command.GiveUp(failure);
+            GiveUp(command, failure);
         }
 
         SetPhase(command, Phase.Waiting);
@@ -181,6 +195,7 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
                 {
                     command.Phase = Phase.Sent;
                     command.Attempts++;
+                    command.Doubts++;
                     command.Oldest ??= _commands.First!.Value.Number;
                 }
             }
@@ -214,7 +229,7 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         }
         catch (ObjectDisposedException failure)
         {
-            command.GiveUp(failure);
+            GiveUp(command, failure);
         }
     }
 
@@ -225,9 +240,13 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
             var giver = await command.User.ConfigureAwait(false) is { Length: > 0 } tag ? $"{page}-user-{tag}" : page;
             object?[] args = [.. command.Args, string.Create(CultureInfo.InvariantCulture, $"command({giver},{command.Number},{command.Oldest})")];
             if (time.GetUtcNow() >= command.Deadline)
-                command.GiveUp();
-            else
-                command.Result.TrySetResult(await channel.InvokeAsync(command.Method, command.ResultType, args).ConfigureAwait(false));
+            {
+                command.Doubts--;
+                GiveUp(command);
+                return;
+            }
+
+            command.Result.TrySetResult(await channel.InvokeAsync(command.Method, command.ResultType, args).ConfigureAwait(false));
             return;
         }
         catch (Exception failure)
@@ -246,14 +265,18 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
     {
         if (failure is UnserializableException { InnerException: { } cause })
         {
+            command.Doubts--;
             command.FailUnserializable(cause);
             return;
         }
 
-        switch (AttemptFailure.Of(failure))
+        var attempt = AttemptFailure.Of(failure);
+        if (attempt.HasProof)
+            command.Doubts--;
+        switch (attempt)
         {
             case AttemptFailure.Refusal refusal:
-                command.Fail(WithAdvice(refusal.Reason), refusal.Code, refusal.MayHaveHappened(command.Attempts), failure);
+                command.Fail(WithAdvice(refusal.Reason), refusal.Code, command.Doubts > 0 || refusal.Code == CommandException.OutcomeUnknown, failure);
                 break;
             case AttemptFailure.Fault when ++command.Faults >= MaxFaults:
                 command.GiveUp();

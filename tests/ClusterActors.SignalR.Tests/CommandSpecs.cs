@@ -202,7 +202,7 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
         await cancel.CancelAsync();
         await connection.DisposeAsync();
 
-        Assert.Equal((CommandException.OutcomeUnknown, true), (late.Code, late.MayHaveHappened));
+        Assert.Equal(("unavailable", false), (late.Code, late.MayHaveHappened));
         Assert.False((await Assert.ThrowsAsync<CommandCanceledException>(() => cancelled)).MayHaveHappened);
         Assert.True(cancelled.IsCanceled);
         Assert.IsType<ObjectDisposedException>((await Assert.ThrowsAsync<CommandException>(() => disposed)).InnerException);

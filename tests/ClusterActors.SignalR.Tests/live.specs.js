@@ -610,10 +610,10 @@ test("A command that is too large for the server is given up, and the next one g
   await large;
 });
 
-test("The outcome of a command is unknown after its timeout, after a sleep, and when its hub keeps throwing", async context => {
+test("A command that was never sent has not happened, and its outcome is unknown after a sleep and when its hub keeps throwing", async context => {
   const server = createServer(context);
   const unknown = { code: "outcome-unknown", mayHaveHappened: true, message: /^Pay: outcome unknown/ };
-  await assert.rejects(command(server.connection, "Pay", [], { timeout: 1 }), unknown);
+  await assert.rejects(command(server.connection, "Pay", [], { timeout: 1 }), { code: "unavailable", mayHaveHappened: false });
   await server.connection.start();
 
   const broken = command(server.connection, "Pay");
