@@ -1,4 +1,7 @@
 using System.Text.RegularExpressions;
+using ClusterActors.Rooms;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR;
@@ -7,8 +10,8 @@ namespace ClusterActors.SignalR;
 /// <remarks>
 /// A refusal is a prefix, the reason, and <c>(CODE; may have happened)</c> with either part optional. The application's words are enclosed
 /// on both sides, so they cannot be taken for anything else. Only <see cref="PrefixWithProof"/> tells a client that its attempt has changed
-/// nothing. Clients before version 0.12 take that prefix for SignalR's own, and look at the ending instead. The tests of both clients list the
-/// texts in command-histories.json.
+/// nothing. Clients before version 0.12 take that prefix for SignalR's own, and look at the ending instead. SignalR's text for an exception
+/// can begin with the same proof, which clients of version 0.16 ignore there. The tests of both clients list the texts in command-histories.json.
 /// </remarks>
 internal static partial class CommandReplies
 {
@@ -16,7 +19,8 @@ internal static partial class CommandReplies
     public const string NoResult = "The room has given no result. (outcome-unknown)";
 
     private const string Prefix = "An error occurred invoking the command. HubException: ";
-    private const string PrefixWithProof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server. HubException: ";
+    private const string Proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server.";
+    private const string PrefixWithProof = $"{Proof} HubException: ";
     private const string Effects = "; may have happened";
 
     /// <summary>Returns the error for a refusal.</summary>
@@ -29,6 +33,24 @@ internal static partial class CommandReplies
     /// <summary>Returns the exception for a refusal that proves nothing. A code in parentheses at the end of its text overrides the given one.</summary>
     public static HubException WithoutProof(string text, Exception cause, string? code = null) =>
         new(EndsWithCode().IsMatch(text) ? $"{text[..^1]}{Effects})" : $"{text} ({code}{Effects})", cause);
+
+    /// <summary>Returns SignalR's text for an exception with the proof that this attempt has changed no room.</summary>
+    public static string WithProof(string error) => UnexpectedError().Replace(error, Proof);
+
+    /// <summary>Returns the refusal that ends a command whose repeats would fail in the same way; otherwise null. The room has logged the cause.</summary>
+    public static RoomException? FinalRefusalOf(Exception failure) => failure switch
+    {
+        RoomException { Error: RoomError.TooLarge } large => AsRefusal(large, "The room is full, or its reply is too large.", InvalidInput.TooLarge),
+        RoomException { ExceptionType: RunPosition.DivergedType } diverged =>
+            AsRefusal(diverged, "A part of the command has taken effect, and the server cannot complete it.", "outcome-unknown"),
+        _ => null,
+    };
+
+    private static RoomException AsRefusal(RoomException failure, string reason, string code) =>
+        new(RoomError.Refused, reason) { Code = code, MayHaveHappened = failure.MayHaveHappened, Scope = failure.Scope };
+
+    [GeneratedRegex(@"\AAn unexpected error occurred invoking '[^']*' on the server\.")]
+    private static partial Regex UnexpectedError();
 
     [GeneratedRegex(@" \([A-Za-z0-9._-]{1,64}\)\z")]
     private static partial Regex EndsWithCode();

@@ -29,6 +29,9 @@ internal sealed class RoomRefusals : IHubFilter
         CompletionMessage { Error: { } error, InvocationId: { } id }
             when error.StartsWith("Failed to invoke '", StringComparison.Ordinal) && CommandScope.Current is { MayHaveEffects: true } =>
             CompletionMessage.WithError(id, CommandReplies.Refusal(error, code: null, isProven: false)),
+        CompletionMessage { Error: { } error, InvocationId: { } id }
+            when CommandScope.Current is { HasFailedWithoutEffect: true, MayHaveEffects: false } calls && calls.InvocationId == id =>
+            CompletionMessage.WithError(id, CommandReplies.WithProof(error)),
         _ => null,
     };
 
@@ -36,7 +39,7 @@ internal sealed class RoomRefusals : IHubFilter
     public static void OnParsed(HubMessage message)
     {
         if (message is InvocationMessage invocation && CommandKeyOf(invocation.Arguments) is not null)
-            CommandScope.Enter();
+            CommandScope.Enter(invocation.InvocationId);
         else
             CommandScope.Leave();
     }
@@ -66,7 +69,7 @@ internal sealed class RoomRefusals : IHubFilter
             CommandUsers.Check(key, call.Context.UserIdentifier);
             return await next(call).ConfigureAwait(false);
         }
-        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        catch (Exception failure) when ((ClientRefusal.Of(failure) ?? CommandReplies.FinalRefusalOf(failure)) is { } refusal)
         {
             return RoomProtocol.IsInUse
                 ? new Refusal(CommandReplies.Refusal(refusal.Message, refusal.Code, calls.ProvesNoEffect(refusal)))
@@ -74,7 +77,13 @@ internal sealed class RoomRefusals : IHubFilter
         }
         catch (Exception failure) when (IsWorthRepeating(RewordedFailure.CauseOf(call, failure)))
         {
+            calls.HasFailedWithoutEffect = failure is RoomException cause && calls.ProvesNoEffect(cause);
             throw new HubException(CommandReplies.NoResult, failure);
+        }
+        catch (RoomException failure)
+        {
+            calls.HasFailedWithoutEffect = calls.ProvesNoEffect(failure);
+            throw;
         }
         catch (HubException refusal)
         {

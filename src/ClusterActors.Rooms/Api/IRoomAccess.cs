@@ -2,7 +2,7 @@ namespace ClusterActors.Rooms;
 
 /// <summary>Gives a room access rules. Its references must then name a caller, with <see cref="IRoomRef.As"/> or <see cref="IRoomRef.AsServer"/>.</summary>
 /// <remarks>
-/// The server, rooms, jobs and the operator's commands are not checked.
+/// The server, one-way calls, alarms, timers, jobs and the operator's commands are not checked.
 /// <para>
 /// Each user is checked, even if several share one viewer. After a deletion, subscribers are checked when the room is next used, before it
 /// publishes anything. A slow reader may miss the last changes before it loses its right.
@@ -28,9 +28,9 @@ public interface IRoomAccess
 /// <summary>What a user wants to do with a room. See <see cref="IRoomAccess"/>.</summary>
 public enum RoomAccess
 {
-    /// <summary>Watch its view, read or follow its history, or subscribe to its messages.</summary>
+    /// <summary>Watch its view, read or follow its history, or subscribe to its messages. A query and a deletion need it too.</summary>
     Read,
 
-    /// <summary>Call the room, also with an <see cref="IRoomQuery{TReply}"/>, or delete it.</summary>
+    /// <summary>Call the room. An <see cref="IRoomQuery{TReply}"/> and a deletion need both this and <see cref="Read"/>.</summary>
     Call,
 }

@@ -29,7 +29,10 @@ public interface IRoomRef
     IRoomRef AsServer() => throw NotImplemented();
 
     /// <summary>Returns a reference to the same room that acts for the caller of the running room: a user, an anonymous user or the server.</summary>
-    /// <remarks>Alarms, timers and one-way calls act for the server. A call from outside a room that names no caller counts as an anonymous user's.</remarks>
+    /// <remarks>
+    /// Alarms, timers and one-way calls act for the server. A call from outside a room that names no caller counts as an anonymous user's.
+    /// During a user's call, a reference to a room with <see cref="IRoomAccess"/> must name its caller, with this or with <see cref="AsServer"/>.
+    /// </remarks>
     /// <exception cref="InvalidOperationException">The calling code does not run in a room.</exception>
     IRoomRef AsCaller() => throw NotImplemented();
 
@@ -38,11 +41,13 @@ public interface IRoomRef
     /// While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.
     /// <para>
     /// When a room awaits this call, it gets a key from the outer call, its target and its arguments. Avoid arguments whose order varies, such as
-    /// a <c>HashSet</c>. Two equal calls in one run are separate calls, unless the first has failed.
+    /// a <c>HashSet</c>. Two equal calls in one run are separate calls, unless the first has failed. If a retry makes a different call in the
+    /// place of one that has changed the target, it fails with <see cref="RoomException.MayHaveHappened"/>.
     /// </para>
     /// <para>
     /// Inside <c>CallOnceAsync</c>, all calls are remembered for <c>KeyLifetime</c>. Otherwise only those that save are: for <c>KeyLifetime</c>
-    /// inside <c>Send</c>, and until the deadline inside <c>CallAsync</c>. If a failed run has only read, its retry reads again.
+    /// inside <c>Send</c>, for a day inside an alarm, and until the deadline inside <c>CallAsync</c>. If a failed run has only read, its retry
+    /// reads again.
     /// </para>
     /// </remarks>
     /// <param name="call">The call. It is serialized before this method returns.</param>

@@ -154,7 +154,7 @@ public abstract class Room
     /// </summary>
     /// <remarks>
     /// If the target throws, the call is tried again after 1 s, then 2 s, and so on. After <see cref="RoomOptions.MaxSendAttempts"/> it is set
-    /// aside for an operator, and the later calls go on. If the target refuses it, it is dropped with a log line.
+    /// aside for an operator, and the later calls go on. If the target refuses it, it is set aside immediately.
     /// </remarks>
     /// <typeparam name="TRoom">The target's class.</typeparam>
     /// <param name="id">The target's id.</param>
@@ -176,6 +176,9 @@ public abstract class Room
     protected virtual ValueTask OnStartAsync(CancellationToken cancel) => default;
 
     /// <summary>Called when an alarm is due. If it throws, it is called again after 1 s, then 2 s, and so on up to 5 minutes.</summary>
+    /// <remarks>
+    /// The calls to rooms that it awaits take effect once. It is set aside for an operator if a retry makes different ones, or still fails after a day.
+    /// </remarks>
     /// <param name="name">The alarm's name. The alarm is no longer set; set it again to repeat it.</param>
     /// <param name="cancel">Cancelled after <see cref="RoomOptions.CallTimeout"/>, or when the room's object is discarded.</param>
     protected virtual ValueTask OnAlarmAsync(string name, CancellationToken cancel) =>

@@ -45,7 +45,7 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     /// <summary>Whether the refusal stands for an argument that was rejected before anything was sent.</summary>
     internal bool IsInvalidInput { get; init; }
 
-    /// <summary>Identifies the calls that the refused one was counted among; <see langword="null"/> if it is not a room's reply.</summary>
+    /// <summary>Identifies the calls that the failed one was counted among; <see langword="null"/> if no call has begun.</summary>
     internal object? Scope { get; init; }
 
     /// <summary>Whether the room has reported that its calls to other rooms may have taken effect.</summary>

@@ -40,9 +40,9 @@ public sealed class RoomOptions
 
     /// <summary>How often a one-way call may fail in its target before it is set aside, at least 1. The default is 10, which takes about 9 minutes.</summary>
     /// <remarks>
-    /// Attempts that do not reach the target are not counted. With <see cref="int.MaxValue"/>, later calls always keep their order. With
-    /// any other value, a call whose handler has changed other rooms is set aside before <see cref="KeyLifetime"/> ends, even with attempts
-    /// left.
+    /// Attempts that do not reach the target are not counted. A call that is refused, or whose retry makes different calls to other rooms, is set
+    /// aside immediately. With <see cref="int.MaxValue"/>, later calls wait for any other one. With any other value, a call whose handler has
+    /// changed other rooms is set aside before <see cref="KeyLifetime"/> ends, even with attempts left.
     /// </remarks>
     public int MaxSendAttempts { get; set; } = 10;
 

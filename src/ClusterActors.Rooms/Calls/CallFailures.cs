@@ -24,6 +24,7 @@ internal readonly struct CallFailures(RoomKey room, RequestBody body, CallEffect
         {
             Code = RoomNames.IsName(code) ? code : null,
             MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
+            HasNestedEffects = effects.AreNested,
             IsDenial = reply.IsDenial,
             Scope = effects.Command ?? CommandScope.None,
         };
@@ -54,6 +55,7 @@ internal readonly struct CallFailures(RoomKey room, RequestBody body, CallEffect
             MayHaveHappened = mayHaveHappened || effects.MayHaveHappened,
             HasNestedEffects = effects.AreNested,
             ExceptionType = exceptionType,
+            Scope = effects.Command ?? CommandScope.None,
         };
     }
 

@@ -18,13 +18,19 @@ internal sealed class CommandScope
     /// <summary>Whether one of the calls may have taken effect, or still may.</summary>
     public bool MayHaveEffects => Volatile.Read(ref _mayHaveEffects) > 0;
 
+    /// <summary>The id of the command's invocation, if that is known.</summary>
+    public string? InvocationId { get; private init; }
+
+    /// <summary>Whether the command has ended with the failure of a call that has changed nothing.</summary>
+    public bool HasFailedWithoutEffect { get; set; }
+
     /// <summary>Begins a scope for the rest of the calling asynchronous method.</summary>
-    public static CommandScope Enter() => Ambient.Value = new CommandScope();
+    public static CommandScope Enter(string? invocationId = null) => Ambient.Value = new CommandScope { InvocationId = invocationId };
 
     /// <summary>Ends the scope for the rest of the calling asynchronous method.</summary>
     public static void Leave() => Ambient.Value = null;
 
-    /// <summary>Whether a refusal proves that this attempt has changed no room.</summary>
+    /// <summary>Whether a refusal or a failure proves that this attempt has changed no room.</summary>
     /// <remarks>One from another scope has come through a queue, whose reader may have made more calls.</remarks>
     public bool ProvesNoEffect(RoomException refusal) => !refusal.MayHaveHappened && !MayHaveEffects && (refusal.Scope ?? this) == this;
 

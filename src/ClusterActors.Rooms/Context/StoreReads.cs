@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Context;
@@ -12,11 +13,17 @@ internal static class StoreReads
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(1);
 
     /// <inheritdoc cref="IRoomRef.ExistsAsync"/>
-    public static Task<bool> ExistsAsync(RoomContext context, RoomKey room, CancellationToken cancellation) => RetryAsync(
+    public static async Task<bool> ExistsAsync(RoomContext context, RoomKey room, CancellationToken cancellation) =>
+        !(await RecordAsync(context, room, cancellation).ConfigureAwait(false)).IsEmpty;
+
+    /// <summary>Reads the record of a room, which is empty if the store has none.</summary>
+    public static Task<RoomRecord> RecordAsync(RoomContext context, RoomKey room, CancellationToken cancellation) => RetryAsync(
         context,
         room.Type,
         $"look for {room}",
-        async token => await context.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored && !RoomRecordJson.Read(stored.Json, out _).IsEmpty,
+        async token => await context.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
+            ? RoomRecordJson.Read(stored.Json, out _)
+            : RoomRecord.Empty,
         cancellation);
 
     /// <summary>Repeats a read, and so waits for the node and the store as long as a call would.</summary>

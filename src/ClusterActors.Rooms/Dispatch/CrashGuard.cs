@@ -4,7 +4,7 @@ using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Dispatch;
 
-/// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process (R11).</summary>
+/// <summary>Holds back the turns that the fleet repeats by itself, if they kill their process (R11) or would repeat an effect (R9).</summary>
 /// <remarks>
 /// A turn that may be a repetition is counted in the record before it runs, and its end removes the count. Only a crash leaves the count behind.
 /// Other turns cost no write for this. A turn that the guard allows must be the next one to run. It belongs to one <see cref="Lifecycle.RoomActor"/>.
@@ -36,6 +36,12 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
     public bool MayFire(string name)
     {
         var alarms = _loaded.Record.Alarms;
+        if (alarms[name].SafeUntil != 0 && room.Context.Node.Now > alarms[name].SafeUntil)
+        {
+            SetAside(name, Alarm.SetAside with { SafeUntil = alarms[name].SafeUntil }, Alarm.RepeatProblem);
+            return false;
+        }
+
         var key = UnfinishedTurn.KeyOfAlarm(name);
         var isSuspect = room.Context.Node.Now - alarms[name].Due > SuspectAfter || _loaded.Unfinished.ContainsKey(key);
         var verdict = isSuspect ? Judge(key, $"The alarm {name}") : Verdict.Run;
@@ -45,8 +51,7 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
         }
         else if (verdict == Verdict.GiveUp)
         {
-            Log("finish", $"The alarm {name} is set aside. {UnfinishedTurn.Problem} Use 'clusteractors jobs' to retry or drop it.");
-            room.Change(_loaded.Record with { Alarms = alarms.SetItem(name, Alarm.SetAside), Unfinished = _loaded.Unfinished.Remove(key) });
+            SetAside(name, Alarm.SetAside with { Id = alarms[name].Id }, UnfinishedTurn.Problem);
         }
 
         return verdict == Verdict.Run;
@@ -102,6 +107,14 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
                 _written = room.Outbox.Durable;
                 return Verdict.WaitForWrite;
         }
+    }
+
+    private void SetAside(string name, Alarm aside, string problem)
+    {
+        var (record, key) = (_loaded.Record, UnfinishedTurn.KeyOfAlarm(name));
+        _counted.Remove(key);
+        Log("finish", $"The alarm {name} is set aside. {problem} Use 'clusteractors jobs' to retry or drop it.");
+        room.Change(record with { Alarms = record.Alarms.SetItem(name, aside), Unfinished = record.Unfinished.Remove(key) });
     }
 
     private void Log(string operation, string problem) => room.Context.Monitor.Stuck(_loaded.Type, _loaded.Key.Id, operation, problem);

@@ -35,7 +35,7 @@ internal static class FailedCalls
     /// <returns>The reply to send, and whether the record has changed.</returns>
     public static (RoomReply Reply, bool ChangesRecord) Keep(RoomContext context, LoadedRoom room, RoomTurn turn, RoomReply reply)
     {
-        if (turn is { Refusal: null, Request: { } failed } && KeepAttempt(room, failed))
+        if (turn.Request is { } failed && KeepAttempt(room, failed))
             return (reply, true);
         if (turn.Request is not { Body.Envelope.Key: { IsRequired: true } key } request)
             return (reply, false);

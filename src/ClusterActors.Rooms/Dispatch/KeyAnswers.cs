@@ -2,6 +2,7 @@ using System.Globalization;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Turns;
@@ -16,6 +17,9 @@ internal static class KeyAnswers
 
     // A key outlives the attempts of its call by this much, which allows for clocks that differ.
     private const long Margin = 10_000;
+
+    private const string Diverged = "An earlier run of its caller has made a different call to this room in its place, and that call has taken effect. "
+        + "A retry must make the same calls in the same order. Keep the time, new ids and other values that change out of their arguments, or use Send.";
 
     /// <summary>Answers a call that must not run because of its key.</summary>
     public static bool TryAnswer(RoomDispatcher room, RoomRequest request)
@@ -32,6 +36,8 @@ internal static class KeyAnswers
         request.OwnRound = ReadRounds.Of(table, key, now);
         if (status == KeyStatus.Repeated)
             room.Outbox.Hold(new HeldReply(request, first!.ReplyTo(request.Id)));
+        else if (status is KeyStatus.New or KeyStatus.Full && envelope.Position is { } position && table.Get(position.Id, now) is not null)
+            room.Outbox.Answer(request, FailureOfDiverged(request), changesRecord: false);
         else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
             return false;
         else
@@ -58,8 +64,10 @@ internal static class KeyAnswers
             turn.NoteOnlyRead();
         }
 
-        // A plain nested call that only reads is not worth a write, and may as well run again.
-        var isUsed = key is not null && (changesRecord || key.IsRequired) && TryAdd(context, room, request, key, turn.Reply!);
+        // A plain nested call that only reads is not worth a write, and may as well run again. Under an alarm, one that has changed another room
+        // is stored too, because that room would otherwise keep its key for a day.
+        var releasesKeys = request is { Body.Envelope.Position.IsOfAlarm: true, Nested.MayHaveEffects: true };
+        var isUsed = key is not null && (changesRecord || key.IsRequired || releasesKeys) && TryAdd(context, room, request, key, turn.Reply!);
         if (isUsed || request.Body is OneWayRequest)
             request.Nested?.Settle();
         return changesRecord || isUsed;
@@ -70,10 +78,17 @@ internal static class KeyAnswers
         var now = context.Node.Now;
         if (!key.IsRequired && room.Keys.Table.Find(key, now, out _) == KeyStatus.Full)
             return false;
-        var expires = key.Origin == KeyOrigin.Attempts ? EndOfAttempts(context, request) : now + (long)context.Options.KeyLifetime.TotalMilliseconds;
+        var position = request.Body.Envelope!.Position;
+        var expires = key.Origin == KeyOrigin.Attempts ? EndOfAttempts(context, request)
+            : now + (position is { IsOfAlarm: true } ? Alarm.KeyLifetime : (long)context.Options.KeyLifetime.TotalMilliseconds);
         room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
+        if (position is not null && !reply.HasOnlyRead)
+            room.Keys.Table.Add(new UsedKey(position.KeyBeside(key), expires, isRefusal: false, []));
         return true;
     }
+
+    private static RoomReply FailureOfDiverged(RoomRequest request) =>
+        RoomReply.Of(request, RoomStatus.Failed, Diverged) with { ErrorType = RunPosition.DivergedType, MayHaveEffects = true };
 
     /// <summary>Returns when no attempt can arrive any more of a call that has begun by now.</summary>
     private static long EndOfAttempts(RoomContext context, RoomRequest request) =>

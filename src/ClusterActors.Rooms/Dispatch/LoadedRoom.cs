@@ -246,7 +246,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         }
 
         if (turn.Kind == TurnKind.Alarm)
-            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, _record.Alarms[turn.Name].AfterFailure(_context.Node.Now)) };
+            _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, NextAttemptOf(turn)) };
 
         // A periodic timer that hangs would leave no time for calls.
         if (wasLate && turn.Kind == TurnKind.Timer && _timers.TryGetValue(turn.Name, out var timer))
@@ -349,6 +349,11 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Timers = _timers,
             Jobs = _record.Jobs,
         };
+
+    private Alarm NextAttemptOf(RoomTurn failed) => _record.Alarms[failed.Name].AfterFailure(
+        _context.Node.Now,
+        mayHaveEffects: failed.Nested is { MayHaveEffects: true },
+        hasDiverged: failed.Failure is RoomException { ExceptionType: RunPosition.DivergedType });
 
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Primitives;
@@ -34,7 +35,7 @@ internal static class RequestAnswers
     /// <summary>Answers a request if that needs none of the room's code. Only a <see cref="TurnRequest"/> can remain unanswered.</summary>
     public static bool TryAnswer(RoomDispatcher room, RoomRequest request) => request.Body switch
     {
-        CallRequest => TryAnswerByKey(room, request),
+        CallRequest call => TryAnswerByKey(room, request) || (call.MustExist && TryRefuseIfMissing(room, request)),
         OneWayRequest call => TryAnswerRepetition(room, request, call.Position),
         JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || TryAnswerByKey(room, request),
         SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
@@ -72,6 +73,17 @@ internal static class RequestAnswers
         if (room.Loaded.HasKeys)
             KeyAliases.Resolve(request, room.Loaded.Keys.Table, room.Context.Node.Now);
         return KeyAnswers.TryAnswer(room, request);
+    }
+
+    // Like a denial by access rules, it stores nothing, and the object does not start.
+    private static bool TryRefuseIfMissing(RoomDispatcher room, RoomRequest request)
+    {
+        if (!room.Loaded.Record.IsEmpty)
+            return false;
+        var refusal = ExistingRooms.Missing(room.Loaded.Type, request.Body);
+        var reply = RoomReply.Of(request, RoomStatus.Failed, refusal.Message) with { ErrorType = RoomReply.RefusalType + refusal.Code, IsDenial = true };
+        room.Outbox.Hold(new HeldReply(request, FailedCalls.Describe(room.Context, room.Loaded, request, reply)));
+        return true;
     }
 
     private static string KeyOf(OneWayRequest call) => string.Create(CultureInfo.InvariantCulture, $"call:{call.Position.Stream:x}:{call.Position.Sequence}");

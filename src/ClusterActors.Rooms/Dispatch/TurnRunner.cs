@@ -78,6 +78,8 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
             EndFailed(turn, failure, wasLate);
         else if (turn.Kind != TurnKind.View)
             outbox.Add(turn, changesRecord: KeyAnswers.Use(context, room, turn, room.Apply(turn)) && _visits?.TryPostponeWrite() != true);
+        if (failure is null && turn is { Kind: TurnKind.Alarm, Nested: { } calls })
+            _ = calls.ReleaseAfterAsync(outbox.Durable);
     }
 
     public void AbandonForDeletion()
@@ -121,6 +123,7 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
             RefusedException invalid => (invalid.Status, null, failure.Message),
             OutOfMemoryException => (RoomStatus.Overloaded, RoomReply.MemoryType, OutOfMemory.Problem),
             RoomException refusal when refusal == turn.Refusal => (RoomStatus.Failed, RoomReply.RefusalType + refusal.Code, failure.Message),
+            RoomException { ExceptionType: RunPosition.DivergedType } => (RoomStatus.Failed, RunPosition.DivergedType, failure.Message),
             _ => (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}"),
         };
         if (turn.Kind == TurnKind.Start)

@@ -45,8 +45,11 @@ internal sealed class RoomRef : IRoomRef
     /// <summary>The attempt of the job that has this reference; <see langword="null"/> for any other caller.</summary>
     public JobAttempt? Attempt { get; init; }
 
-    /// <summary>The caller that the reference names. Without one, a job's reference and a call from a room's code are the server's.</summary>
+    /// <summary>The caller that the reference names. Without one, see <see cref="CurrentCaller"/>.</summary>
     public Caller Caller { get; init; }
+
+    /// <summary>Whether a room that does not exist refuses the calls of this reference.</summary>
+    private bool MustExist { get; init; }
 
     private RoomContext Context => _features.Context;
 
@@ -54,11 +57,13 @@ internal sealed class RoomRef : IRoomRef
 
     private RoomKey Key => new(_type.Name, Id);
 
-    /// <summary>The caller of a request that is made now.</summary>
+    /// <summary>The caller of a request that is made now. By default, jobs and the code of rooms act for the server.</summary>
     private Caller CurrentCaller =>
-        Caller.Kind == CallerKind.None && (Attempt is not null || RoomTurn.Current is { IsOver: false } || (_type.HasRules && JobScope.IsActive))
-            ? Caller.Server
-            : Caller;
+        Caller.Kind == CallerKind.None && (Attempt is not null || IsInTurnOfServer || (_type.HasRules && JobScope.IsActive)) ? Caller.Server : Caller;
+
+    // A user may choose the target of a turn, and must not get past its rules in that way.
+    private bool IsInTurnOfServer =>
+        RoomTurn.Current is { IsOver: false } turn && (!_type.HasRules || AccessRules.CallerOf(turn.Request).Kind == CallerKind.Server);
 
     /// <summary>The reader of the history; <see langword="null"/> if the room need not be asked.</summary>
     private CheckedReader? Reader => _type.HasRules && CurrentCaller is { Kind: not CallerKind.Server } caller
@@ -77,6 +82,9 @@ internal sealed class RoomRef : IRoomRef
     public IRoomRef AsCaller() => RoomTurn.Current is { IsOver: false } turn
         ? With(AccessRules.CallerOf(turn.Request))
         : throw new InvalidOperationException("AsCaller passes on the caller of a room, and no code of a room is running. Use As(user) or AsServer() here.");
+
+    /// <summary>Returns a reference whose calls do not create the room. Each of them must have a key or be a query.</summary>
+    public RoomRef OnlyIfExists() => new(_features, _type, Id) { Caller = Caller, MustExist = true };
 
     public Task<TReply> CallAsync<TReply>(IRoomCall<TReply> call, CancellationToken cancellation = default) => Call<TReply>(call, key: null, cancellation);
 
@@ -166,7 +174,7 @@ internal sealed class RoomRef : IRoomRef
         throw new InvalidInput(InvalidInput.Viewer, problem).For(viewer, nameof(viewer));
     }
 
-    private RoomRef With(Caller caller) => new(_features, _type, Id) { Attempt = Attempt, Caller = caller };
+    private RoomRef With(Caller caller) => new(_features, _type, Id) { Attempt = Attempt, Caller = caller, MustExist = MustExist };
 
     /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
     private Envelope? CallerEnvelope() => CurrentCaller switch
@@ -181,14 +189,19 @@ internal sealed class RoomRef : IRoomRef
         try
         {
             var serialized = Writer.Serialize(call);
-            RequestBody body = Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized);
-            return Send<TReply>(body, cancellation, key is null ? null : KeyHashes.Given(Caller, key, serialized));
+            var given = key is null ? null : KeyHashes.Given(Caller, key, serialized);
+            return MustExist
+                ? CallExisting<TReply>(serialized, given, cancellation)
+                : Send<TReply>(Attempt is { } attempt ? new JobCallRequest(serialized, attempt) : new CallRequest(serialized), cancellation, given);
         }
         catch (RoomException failure)
         {
             return Task.FromException<TReply>(failure);
         }
     }
+
+    private Task<TReply> CallExisting<TReply>(SerializedCall call, CallKey? key, CancellationToken cancellation) =>
+        ExistingRooms.CallAsync(Context, _type, Key, call, body => Send<TReply>(body, cancellation, key), cancellation);
 
     private Task<TReply> Send<TReply>(RequestBody body, CancellationToken cancellation, CallKey? key = null)
     {
@@ -225,7 +238,7 @@ internal sealed class RoomRef : IRoomRef
     private Task<TReply> SendNested<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
     {
         return turn.BeginNestedCall(_features.ReleasedKeys) is { } nested
-            ? nested.Start(Key, call.Body, body => Start(call with { Body = body, Outer = nested }))
+            ? nested.Start(Key, call.Body, body => Start(call with { Body = body, Outer = nested }), call.IsQuery)
             : Start(call);
 
         Task<TReply> Start(OutgoingCall ready) => turn.EarlierSaves.IsCompletedSuccessfully

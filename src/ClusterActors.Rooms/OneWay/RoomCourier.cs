@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Protocol;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Keys;
@@ -24,7 +25,7 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
-    // The calls that were refused or set aside, and that the stored record still has in their streams. If a later call of such a stream
+    // The calls that were set aside, and that the stored record still has in their streams. If a later call of such a stream
     // arrived and the write were lost, the earlier one would be dropped as a repetition, or run out of order (R9).
     private readonly List<CallPosition> _leaving = [];
 
@@ -58,21 +59,14 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
         return due.Count > 0 || room.Relations.Outgoing != committed;
     }
 
-    /// <summary>Removes a call that its target has handled or refused. A call that has failed gets another attempt, or is set aside.</summary>
+    /// <summary>Removes a call that its target has handled. Any other gets another attempt, or is set aside.</summary>
     /// <returns>Whether the record has changed.</returns>
     public bool End(Ended ended)
     {
         var (_, call, began, failure) = ended;
         if (!TryEndSending(call))
             return false;
-        var isRefused = failure is RoomException { Error: RoomError.Refused };
-        if (isRefused)
-        {
-            _leaving.Add(call.Position);
-            context.Monitor.OneWayRefused(room.Key, call, failure!.Message);
-        }
-
-        room.Relations = failure is null || isRefused ? room.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
+        room.Relations = failure is null ? room.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
         return true;
     }
 
@@ -96,7 +90,7 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
 
         // A lack of memory can be brief. If it repeats, the call may ask for more than any instance has.
         RoomException { Error: RoomError.Overloaded, ExceptionType: RoomReply.MemoryType } => call.Problem is not null,
-        _ => failure is RoomException { Error: RoomError.Failed or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle },
+        _ => failure is RoomException { Error: RoomError.Failed or RoomError.Refused or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle },
     };
 
     /// <returns>Whether the call is still to be delivered. An operator may have deleted the room meanwhile.</returns>
@@ -145,20 +139,23 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     {
         var now = context.Node.Now;
         var counts = CountsAsAttempt(call, failure);
-        var failed = call.AfterFailure(now, failure.Message, counts);
+        var isRefused = failure is RoomException { Error: RoomError.Refused };
+        var reason = isRefused ? $"The call {call.Call} to {call.Target} was refused: {Wording.WithoutControls(failure.Message)}" : failure.Message;
+        var failed = call.AfterFailure(now, reason, counts);
         if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(context, call, failure))
             failed = failed with { EffectsSince = began };
-        var isFatal = failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside;
+        var isFatal = isRefused || failure is RoomException { ExceptionType: RunPosition.DivergedType }
+            || (failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside);
         if (!counts || (!isFatal && failed.Failures < context.Options.MaxSendAttempts))
         {
             var waiting = room.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;
-            var problem = $"{failure.Message} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
+            var problem = $"{reason} It is tried again in {(failed.RetryAt - now) / 1000} s. Calls that wait for it: {waiting}.";
             context.Monitor.SendFailed(room.Type, room.Key.Id, call, problem);
             return room.Relations.WithFailed(call, failed);
         }
 
         // The target only remembers the stream for longer.
-        return call.IsEnd ? room.Relations.WithoutOutgoing(call) : SetAside(call, failed, failure.Message);
+        return call.IsEnd ? room.Relations.WithoutOutgoing(call) : SetAside(call, failed, reason);
     }
 
     private RoomRelations SetAside(OneWayCall call, OneWayCall failed, string problem)

@@ -54,7 +54,8 @@ internal sealed record WorkItem(RoomKey Room, WorkKind Kind, string Key, string 
     [
         .. record.Jobs.OrderBy(job => job.Key, StringComparer.Ordinal).Select(job => Of(room, job.Key, job.Value, now)),
         .. record.Relations.Outgoing.Where(call => call.IsSetAside).Select(call => Of(room, call)),
-        .. record.Alarms.Where(alarm => alarm.Value.IsSetAside).Select(alarm => alarm.Key).Order(StringComparer.Ordinal).Select(name => Of(room, name)),
+        .. record.Alarms.Where(alarm => alarm.Value.IsSetAside).OrderBy(alarm => alarm.Key, StringComparer.Ordinal)
+            .Select(alarm => Of(room, alarm.Key, alarm.Value)),
     ];
 
     private static WorkItem Of(RoomKey room, string key, Job job, long now)
@@ -85,9 +86,10 @@ internal sealed record WorkItem(RoomKey Room, WorkKind Kind, string Key, string 
         Problem = call.Problem,
     };
 
-    private static WorkItem Of(RoomKey room, string alarm) => new(room, WorkKind.Alarm, UnfinishedTurn.KeyOfAlarm(alarm), alarm, "", WorkPhase.SetAside)
-    {
-        Crashes = UnfinishedTurn.MaxCrashes,
-        Problem = UnfinishedTurn.Problem,
-    };
+    private static WorkItem Of(RoomKey room, string name, Alarm alarm) =>
+        new(room, WorkKind.Alarm, UnfinishedTurn.KeyOfAlarm(name), name, "", WorkPhase.SetAside)
+        {
+            Crashes = alarm.SafeUntil == 0 ? UnfinishedTurn.MaxCrashes : 0,
+            Problem = alarm.SafeUntil == 0 ? UnfinishedTurn.Problem : Alarm.RepeatProblem,
+        };
 }

@@ -4,24 +4,6 @@ using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Records;
 
-/// <summary>An alarm.</summary>
-/// <param name="Due">When it fires, in Unix milliseconds.</param>
-/// <param name="Failures">How often its handler has thrown in a row.</param>
-/// <param name="Trace">The turn that has set it, if that was traced. Version 0.9 drops it.</param>
-internal readonly record struct Alarm(long Due, int Failures = 0, TraceOrigin? Trace = null)
-{
-    private const int MaxCountedFailures = 16;
-
-    /// <summary>An alarm that has killed its process too often, and waits for an operator.</summary>
-    public static Alarm SetAside => new(RoomRecord.Never, Failures: 1);
-
-    public bool IsSetAside => Due == RoomRecord.Never && Failures > 0;
-
-    /// <summary>Returns the next attempt after its handler has thrown. The attempts have no end, so the late ones only link to the trace.</summary>
-    public Alarm AfterFailure(long now) => new(
-        now + RoomRecord.RetryDelay(Failures), Math.Min(Failures, MaxCountedFailures) + 1, Failures < MaxCountedFailures ? Trace : Trace?.AsLink());
-}
-
 /// <summary>The position of a room's entry in its shard of the alarm index.</summary>
 internal sealed record IndexPosition(long Due, long Token);
 

@@ -47,6 +47,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         Round = 16,
         Attempt = 32,
         Alias = 64,
+        Position = 128,
     }
 
     /// <summary>The key of a call that must take effect once.</summary>
@@ -63,6 +64,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
 
     /// <summary>Which attempt of a one-way call this is, from 1; 0 if that is not known. Version 0.10 neither sends nor reads it.</summary>
     public int Attempt { get; init; }
+
+    /// <summary>The position of a nested call that is not a query.</summary>
+    public RunPosition? Position { get; init; }
 
     /// <summary>Returns the envelope of a request to a room that has access rules.</summary>
     public static Envelope ForRules(Caller caller) => new(caller, IsRequired: true) { NeedsRules = true };
@@ -84,7 +88,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             Round = parts.HasFlag(Parts.Round) ? reader.ReadUInt64() : 0,
             Attempt = parts.HasFlag(Parts.Attempt) ? reader.Read7BitEncodedInt() : 0,
         };
-        return parts.HasFlag(Parts.Alias) ? envelope with { Key = envelope.Key?.WithAlias(reader.ReadUInt128()) } : envelope;
+        if (parts.HasFlag(Parts.Alias))
+            envelope = envelope with { Key = envelope.Key?.WithAlias(reader.ReadUInt128()) };
+        return parts.HasFlag(Parts.Position) ? envelope with { Position = RunPosition.Read(reader) } : envelope;
     });
 
     /// <summary>Takes the envelope and the request out of one of the kind <see cref="RequestKind.Enveloped"/>.</summary>
@@ -122,7 +128,7 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         writer.Write((byte)(
             (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
             | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round) | (Attempt == 0 ? Parts.None : Parts.Attempt)
-            | (Key?.Alias is null ? Parts.None : Parts.Alias)));
+            | (Key?.Alias is null ? Parts.None : Parts.Alias) | (Position is null ? Parts.None : Parts.Position)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
@@ -136,5 +142,6 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.Write7BitEncodedInt(Attempt);
         if (Key?.Alias is { } alias)
             writer.WriteUInt128(alias.Id);
+        Position?.Write(writer);
     }
 }

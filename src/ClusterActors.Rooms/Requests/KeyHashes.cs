@@ -24,6 +24,8 @@ internal static class KeyHashes
         Arguments = 7,
         Values = 8,
         Alias = 9,
+        Alarm = 10,
+        RunPosition = 11,
     }
 
     /// <summary>A member of a JSON object or, without a name, an item of an array.</summary>
@@ -61,6 +63,28 @@ internal static class KeyHashes
         using var scratch = Begin(Subject.Stream);
         scratch.Writer.Write(position.Stream);
         return InSession(KeyOrigin.OneWay, new KeySession(End(scratch), position.Sequence, oldest));
+    }
+
+    /// <summary>Returns what identifies an alarm through all of its attempts. It has the origin of a one-way call, which every version can read.</summary>
+    public static CallKey OfAlarm(string name, Alarm alarm)
+    {
+        using var scratch = Begin(Subject.Alarm);
+        scratch.Writer.Write(name);
+        scratch.Writer.Write(alarm.Id);
+        return new CallKey(KeyOrigin.OneWay, End(scratch), Fingerprint: 0, Session: null);
+    }
+
+    /// <summary>Returns the position of a nested call.</summary>
+    /// <param name="outer">The position of the outer call.</param>
+    /// <param name="room">The room that runs the outer call.</param>
+    /// <param name="earlier">How many calls with a position the outer call has made to the same target before.</param>
+    public static RunPosition PositionIn(RunPosition outer, RoomKey room, int earlier)
+    {
+        using var scratch = Begin(Subject.RunPosition);
+        scratch.Writer.WriteUInt128(outer.Id);
+        scratch.Writer.Write(room.ToString());
+        scratch.Writer.Write(earlier);
+        return outer with { Id = End(scratch) };
     }
 
     /// <summary>Returns the key of a nested call.</summary>

@@ -38,6 +38,9 @@ internal enum RequestKind : byte
     UserDelete = 31,
     CheckReader = 32,
     Project = 35,
+
+    // Since version 0.17.
+    CallExisting = 36,
 }
 
 /// <summary>Reads the wire format of all requests to rooms.</summary>
@@ -77,6 +80,7 @@ internal static class RequestKinds
             RequestKind.OneWay or RequestKind.EndOfStream when !hasNumbers => new UnusableRequest(wire, RoomStatus.Retry, LostPosition),
             RequestKind.BeginJob or RequestKind.EndJob or RequestKind.JobCall when !hasNumbers => new UnusableRequest(wire, RoomStatus.Retry, LostAttempt),
             RequestKind.Call => new CallRequest(call),
+            RequestKind.CallExisting => new CallRequest(call) { MustExist = true },
             RequestKind.Delete when wire.Payload.Length > 0 => new ForcedDeleteRequest(),
             RequestKind.Delete => new DeleteRequest(hasNumbers ? attempt : null),
             RequestKind.Wake => new WakeRequest(Utf8Parser.TryParse(wire.Payload, out long token, out _) ? token : WakeRequest.NoEntry),
@@ -118,7 +122,10 @@ internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 
     public bool IsProbe => Name == Probe.Name;
 
-    public override RequestKind Kind => RequestKind.Call;
+    /// <summary>Whether a room that does not exist refuses it. That is a kind of its own, so that version 0.16 does not run it.</summary>
+    public bool MustExist { get; init; }
+
+    public override RequestKind Kind => MustExist ? RequestKind.CallExisting : RequestKind.Call;
 
     protected override WireBody Encode() => new(Kind, Call.Name, Call.Json);
 }

@@ -61,7 +61,7 @@ internal sealed record WorkDecision(WorkAction Action, string? Key)
         var names = record.Alarms.Keys.Where(name => record.Alarms[name].IsSetAside && (Key is null || Key == UnfinishedTurn.KeyOfAlarm(name))).ToList();
         var alarms = Action == WorkAction.Drop
             ? record.Alarms.RemoveRange(names)
-            : record.Alarms.SetItems(names.Select(name => KeyValuePair.Create(name, new Alarm(now))));
+            : record.Alarms.SetItems(names.Select(name => KeyValuePair.Create(name, record.Alarms[name].Retried(now))));
         return (record with { Relations = relations, Alarms = alarms }, new WorkResult(count + calls + names.Count, problem));
     }
 

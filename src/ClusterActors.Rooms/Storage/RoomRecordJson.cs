@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <remarks>
 /// <code>
 /// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
-///   "alarms": { "name": [due, failures, origin] }, "indexed": [due, token],
+///   "alarms": { "name": [due, failures, origin] }, "alarmIds": { "name": [id, safeUntil] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
 ///   "keys": { "required": true, "lifetime": ms, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
@@ -76,6 +76,7 @@ internal static class RoomRecordJson
             foreach (var (name, alarm) in record.Alarms)
                 WriteAlarm(json, name, alarm);
             json.WriteEndObject();
+            WriteAlarmIds(json, record);
         }
 
         if (record.Indexed is { } indexed)
@@ -119,6 +120,8 @@ internal static class RoomRecordJson
                 record = record with { PublishedAt = Time(published) };
             if (root.TryGetProperty(part = "alarms", out var alarms))
                 record = record with { Alarms = record.Alarms.SetItems(alarms.EnumerateObject().Select(ReadAlarm)) };
+            if (root.TryGetProperty(part = "alarmIds", out var ids))
+                record = ids.EnumerateObject().Aggregate(record, WithAlarmId);
             if (root.TryGetProperty(part = "indexed", out var indexed))
                 record = record with { Indexed = new IndexPosition(Time(indexed[0]), indexed[1].GetInt64()) };
             if (root.TryGetProperty(part = "relations", out var relations))
@@ -182,6 +185,26 @@ internal static class RoomRecordJson
             JsonSerializer.Serialize(json, trace, RoomRelations.Format);
         json.WriteEndArray();
     }
+
+    // Version 0.16 cannot read an alarm that has further items and no trace.
+    private static void WriteAlarmIds(Utf8JsonWriter json, RoomRecord record)
+    {
+        var hasBegun = false;
+        foreach (var (name, alarm) in record.Alarms.Where(alarm => alarm.Value.Id != alarm.Value.Due || alarm.Value.SafeUntil != 0))
+        {
+            if (!hasBegun)
+                json.WriteStartObject("alarmIds"u8);
+            hasBegun = true;
+            WritePair(json, name, alarm.Id, alarm.SafeUntil);
+        }
+
+        if (hasBegun)
+            json.WriteEndObject();
+    }
+
+    private static RoomRecord WithAlarmId(RoomRecord record, JsonProperty id) => record.Alarms.TryGetValue(id.Name, out var alarm)
+        ? record with { Alarms = record.Alarms.SetItem(id.Name, alarm with { Id = id.Value[0].GetInt64(), SafeUntil = Time(id.Value[1]) }) }
+        : record;
 
     // Each call with a key changes them, and the serializer would allocate for that.
     private static void WriteKeys(Utf8JsonWriter json, StoredKeys keys)

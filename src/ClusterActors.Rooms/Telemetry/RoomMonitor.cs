@@ -134,7 +134,7 @@ internal sealed class RoomMonitor : IDisposable
         type,
         id,
         "deliver",
-        $"{problem} After {call.Failures} attempts it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
+        $"{problem} After attempt {call.Failures} it is set aside as {call.Key}, and later calls go on. Use 'clusteractors rooms retry' or 'rooms drop'.",
         _byRoom,
         call.Key);
 
@@ -145,14 +145,6 @@ internal sealed class RoomMonitor : IDisposable
         $"room {room.Type} unknown member",
         "Room {RoomType}/{RoomId}: its state has the member {Member}, which this release does not know. The member is kept",
         room.Type, room.Id, Wording.WithoutControls(member));
-
-    /// <summary>Logs the refusal of a one-way call, which no caller sees.</summary>
-    public void OneWayRefused(RoomKey sender, OneWayCall call, string reason) => _throttle.Log(
-        _log,
-        LogLevel.InfoLevel,
-        $"room {call.Type} refused {call.Call}",
-        "Room {RoomType}/{RoomId} has refused the one-way call {Call} from {Sender}: {Reason}",
-        call.Type, call.Id, call.Call, sender.ToString(), Wording.WithoutControls(reason));
 
     /// <summary>Writes the audit line of an operator's rebuild of a projection.</summary>
     public void Rebuilds(string projection, string? by) =>

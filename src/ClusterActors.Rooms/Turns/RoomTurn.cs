@@ -159,6 +159,9 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     public bool IsOver => _isOver;
 
+    /// <summary>The calls that it has made to rooms with keys; <see langword="null"/> if there are none.</summary>
+    public NestedCalls? Nested => Volatile.Read(ref _nested);
+
     /// <summary>Whether it runs an <see cref="IRoomQuery{TReply}"/>.</summary>
     public bool IsQuery => type.IsQuery(Request?.Body);
 
@@ -203,14 +206,15 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public void NoteCall(NestedCall call) => ImmutableInterlocked.Update(
         ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
 
-    /// <summary>Returns the calls that the turn makes for its request; <see langword="null"/> if it has no request. Thread-safe.</summary>
+    /// <summary>Returns the calls that the turn makes for its request or its alarm; <see langword="null"/> if it has neither. Thread-safe.</summary>
     public NestedCalls? BeginNestedCall(ReleasedKeys released)
     {
-        if (Request is not { } request)
+        if (Request is null && kind != TurnKind.Alarm)
             return null;
-        var calls = LazyInitializer.EnsureInitialized(ref _nested, () => new(request, Object.LastCalls, released));
-        request.Nested = Object.LastCalls = calls;
-        return calls;
+        var calls = LazyInitializer.EnsureInitialized(
+            ref _nested, () => Request is null ? new(key, name, Record.Alarms[name], Object.LastCalls, released) : new(Request, Object.LastCalls, released));
+        Request?.Nested = calls;
+        return Object.LastCalls = calls;
     }
 
     /// <summary>Tells the calling room in the reply that the turn has changed nothing.</summary>
@@ -490,12 +494,12 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     private void SetAlarm(string alarm, long due)
     {
-        // An alarm that repeats begins a trace each time. One that stays as it is keeps its trace, and so needs no write.
+        // An alarm that repeats begins a trace each time. One that stays as it is keeps its trace and its id, and so needs no write.
         var repeats = (kind == TurnKind.Alarm && alarm == name) || type.Class == typeof(ScheduleRoom);
-        var trace = alarm is not null && Alarms.TryGetValue(alarm, out var before) && before.Due == due ? before.Trace
-            : repeats ? RoomTraces.Current?.AsLink()
-            : RoomTraces.Current;
-        Alarms = With(Alarms, alarm!, new Alarm(due, Trace: trace), $"alarms. {KeepTimes}");
+        var set = alarm is not null && Alarms.TryGetValue(alarm, out var before) && before.Due == due
+            ? before with { Failures = 0 }
+            : new Alarm(due, Trace: repeats ? RoomTraces.Current?.AsLink() : RoomTraces.Current) { Id = Random.Shared.NextInt64() };
+        Alarms = With(Alarms, alarm!, set, $"alarms. {KeepTimes}");
     }
 
     private void CheckSizes()

@@ -27,8 +27,7 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
     {
         if (turn.Request?.Body is not { } request)
             return;
-        var access = request is SubscribeRequest or CheckReaderRequest ? RoomAccess.Read : RoomAccess.Call;
-        if (request.Caller is { Kind: CallerKind.User, User: var user } && Ask(user, access) is { } refusal)
+        if (request.Caller is { Kind: CallerKind.User, User: var user } && WhyNot(user, request) is { } refusal)
             throw refusal;
         HasAdmitted = true;
     }
@@ -70,6 +69,12 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         if (turn.Publications is { } publications)
             Address(publications, readers, denied);
     }
+
+    // A query shows the state, and a deletion destroys it. A user who may only call the room must do neither.
+    private RoomException? WhyNot(string? user, RequestBody request) =>
+        request is SubscribeRequest or CheckReaderRequest ? Ask(user, RoomAccess.Read)
+        : request is UserDeleteRequest || turn.IsQuery ? Ask(user, RoomAccess.Read) ?? Ask(user, RoomAccess.Call)
+        : Ask(user, RoomAccess.Call);
 
     private void Address(List<Publication> publications, List<string> readers, Dictionary<string, RoomException> denied)
     {

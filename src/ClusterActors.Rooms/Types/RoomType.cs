@@ -114,6 +114,9 @@ internal sealed class RoomType
     /// <summary>The live rooms by id.</summary>
     public ConcurrentDictionary<string, LiveRoom> Live { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The rooms that this worker has found in the store. It is created on first use.</summary>
+    public FoundRooms Found => field ??= new();
+
     /// <summary>Counts each call that has run as a success, and each failure apart from the calls.</summary>
     public CallWindow Calls { get; } = new();
 
@@ -135,7 +138,8 @@ internal sealed class RoomType
     /// <summary>Returns the refusal of a request that names no caller, although the type has access rules.</summary>
     public RoomException NoCaller() => new(
         RoomError.Refused,
-        $"The room {Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsServer() for the application itself.")
+        $"The room {Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsCaller() in a room, "
+            + "or .AsServer() for the application itself.")
     {
         Code = RoomException.ForbiddenCode,
         IsDenial = true,

@@ -31,6 +31,7 @@ public class RoomHub : Hub
         try
         {
             var (room, caller) = await AdmitAsync(services, offered, id, call).ConfigureAwait(false);
+            room = await offered.ForCallAsync(room, Context.ConnectionAborted).ConfigureAwait(false);
             return await call.Run(room, input, caller, key).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not (RoomException or HubException or OperationCanceledException) && ClientRefusal.Of(failure) is null)
@@ -49,7 +50,9 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
-        return new OfferPolicy(view, Context, room.Id).Guard(room.WatchChangesAsync(view.Viewer, cancellation), services);
+        var changes = room.WatchChangesAsync(view.Viewer, cancellation);
+        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
+        return new OfferPolicy(view, Context, room.Id).Guard(changes, services);
     }
 
     /// <summary>Serves the function <c>follow</c> of a page.</summary>
@@ -61,7 +64,9 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var history = offered.History ?? throw NotOffered($"the history of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, history).ConfigureAwait(false);
-        return new OfferPolicy(history, Context, room.Id).Guard(history.Open(room, after, cancellation), services);
+        var changes = history.Open(room, after, cancellation);
+        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
+        return new OfferPolicy(history, Context, room.Id).Guard(changes, services);
     }
 
     internal static RoomException Refusal(string reason, string code) => new(RoomError.Refused, reason) { Code = code };
@@ -93,7 +98,7 @@ public class RoomHub : Hub
 
     private OfferedRoom RoomOf(string? type) => Offers.Rooms.GetValueOrDefault(type ?? "") ?? throw NotOffered($"the room {Wording.Quote(type ?? "")}");
 
-    /// <summary>Returns the room if the user may use the offer on it. It starts no room.</summary>
+    /// <summary>Returns the room if the user may use the offer on it. It starts no room, and leaves <see cref="RoomExistence"/> to the caller.</summary>
     private async ValueTask<(IRoomRef Room, PageCaller Caller)> AdmitAsync(IServiceProvider services, OfferedRoom offered, string? id, Offer offer)
     {
         if (Activity.Current is { Source.Name: "Microsoft.AspNetCore.SignalR.Server" } span)
@@ -106,11 +111,7 @@ public class RoomHub : Hub
 
         // The policy comes first, so that a user who does not meet it cannot find out which rooms exist.
         await new OfferPolicy(offer, Context, room.Id).CheckAsync(services).ConfigureAwait(false);
-
-        var isKnown = offered.Ids == RoomIds.Existing
-            ? await room.ExistsAsync(Context.ConnectionAborted).ConfigureAwait(false)
-            : offered.Ids.Listed?.Contains(room.Id) ?? true;
-        return isKnown ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
+        return offered.Ids.Listed?.Contains(room.Id) ?? true ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
     }
 
     private string OwnId(string? id)

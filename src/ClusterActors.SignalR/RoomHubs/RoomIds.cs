@@ -9,7 +9,10 @@ public sealed class RoomIds
     private RoomIds(IReadOnlySet<string>? listed = null) => Listed = listed;
 
     /// <summary>The rooms that have a saved state, a history, an alarm or a job. Any other id is refused with the code <c>not-found</c>.</summary>
-    /// <remarks>A user can find out which ids exist. Each call costs a read of the store. See <see cref="IRoomRef.ExistsAsync"/>.</remarks>
+    /// <remarks>
+    /// A page's call never creates a room, and the retry of one that has deleted its room gets its first reply. If the type has
+    /// <see cref="IRoomAccess"/>, the code is <c>forbidden</c> instead, so that a stranger cannot find out which ids exist.
+    /// </remarks>
     public static RoomIds Existing { get; } = new();
 
     /// <summary>The room whose id is the user's identifier. The page passes no id. An anonymous user is refused with the code <c>forbidden</c>.</summary>

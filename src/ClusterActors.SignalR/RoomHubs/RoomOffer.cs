@@ -18,7 +18,7 @@ public sealed class RoomOffer
 
     /// <summary>Lets a page make a call, and set all of its members. The call takes effect once, however often the page retries it.</summary>
     /// <remarks>
-    /// An <see cref="IRoomQuery{TReply}"/> is retried without a key, so it stores nothing. It needs <see cref="RoomAccess.Call"/> like any call.
+    /// An <see cref="IRoomQuery{TReply}"/> is retried without a key, so it stores nothing. It needs <see cref="RoomAccess.Read"/> too.
     /// <para>
     /// A page must send each member that is neither nullable nor a constructor parameter with a default value. Unknown members, a null
     /// that the type does not allow, NaN, whole numbers from 2^53 and undefined values of enums are refused with the code <c>invalid-argument</c>.

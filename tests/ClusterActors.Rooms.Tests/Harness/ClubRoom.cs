@@ -85,7 +85,7 @@ internal sealed class ClubRoom : Room<ClubRoom.Club>, IRoomAccess, IRoomView<str
 
     public async Task HandleAsync(Recommend call)
     {
-        await CallServices.GetRequiredService<IRooms>().Get<ClubRoom>(call.Other).CallAsync(new Add("awaited"));
+        await CallServices.GetRequiredService<IRooms>().Get<ClubRoom>(call.Other).AsServer().CallAsync(new Add("awaited"));
         Send<ClubRoom>(call.Other, new Add("sent"));
         Jobs.Start("visit", new Visit(call.Other));
     }

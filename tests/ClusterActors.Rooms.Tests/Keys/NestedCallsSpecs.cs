@@ -33,7 +33,7 @@ public class NestedCallsSpecs
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_keys_of_a_call_and_of_its_read_are_released_once_and_only_if_the_outer_call_cannot_run_again(bool isSettled)
+    public void The_keys_of_a_call_its_position_and_its_read_are_released_once_and_only_if_the_outer_call_cannot_run_again(bool isSettled)
     {
         var sent = Start(Task.FromResult(1));
         if (isSettled)
@@ -42,7 +42,7 @@ public class NestedCallsSpecs
         _calls.Release();
         _calls.Release();
 
-        Assert.Equal(isSettled ? [sent.Key!.Id, ReadRounds.KeyOfRead(sent.Key, sent.Round).Id] : [], _released.Take(Target));
+        Assert.Equal(isSettled ? [sent.Key!.Id, sent.Position!.Id, ReadRounds.KeyOfRead(sent.Key, sent.Round).Id] : [], _released.Take(Target));
         Assert.Empty(_released.Take(Target));
     }
 
@@ -64,6 +64,19 @@ public class NestedCallsSpecs
     {
         Assert.Equal(0UL, Start(Task.FromResult(1)).Round);
         Assert.Equal(((UInt128)7, new UInt128(9, 4)), (ReadRounds.KeyOfRound(Outer).Id, ReadRounds.KeyOfRead(Outer, round: 9).Id));
+    }
+
+    [Fact]
+    public void A_position_follows_the_parts_of_an_envelope_that_version_0_16_reads()
+    {
+        var sent = Start(Task.FromResult(1)) with { IsRequired = false, Key = Outer.WithAlias(6) };
+
+        var (whole, old) = (TrailerOf(sent), TrailerOf(sent with { Position = null }));
+
+        Assert.Equal(old[2..], whole[2..old.Length]);
+        Assert.Equal(sent.Position, Envelope.Read(whole, isRequired: false).Position);
+
+        static byte[] TrailerOf(Envelope envelope) => Call(key: null).In(envelope).Wire.Trailer!;
     }
 
     [Theory]

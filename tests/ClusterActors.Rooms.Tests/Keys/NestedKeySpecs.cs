@@ -237,7 +237,7 @@ public class NestedKeySpecs
 
         var keys = (await KeySpecs.RecordAsync(rooms, "b")).Keys!;
         Assert.Empty(keys.Segments);
-        Assert.InRange(UsedKey.ReadAll(keys.Recent).Count, 1, 2);
+        Assert.InRange(UsedKey.ReadAll(keys.Recent).Count, 2, 4);
 
         Task CallAsync(int number) => outer == "plain"
             ? rooms.Room.CallAsync(step)

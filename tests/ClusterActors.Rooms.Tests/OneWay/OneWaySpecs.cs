@@ -79,19 +79,6 @@ public sealed class OneWaySpecs : IAsyncLifetime
         Assert.Equal("12", await TextOfAsync(_room.Rooms.Get<ScriptRoom>("b")));
     }
 
-    [Fact]
-    public async Task A_refused_call_is_dropped_without_a_failure()
-    {
-        await RunAsync(room =>
-        {
-            room.Send("b", _script.Step(_ => throw new RoomException(RoomError.Refused, "No.")));
-            room.Send("b", Append("next"));
-        });
-        await _room.AdvanceAsync(RetryDelay);
-
-        Assert.Equal("next", await TextOfAsync(_room.Rooms.Get<ScriptRoom>("b")));
-    }
-
     [Theory]
     [InlineData(1001, 1, "1000 one-way calls")]
     [InlineData(10, 60_000, "the limit is 589824")]

@@ -29,6 +29,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     private readonly TestRoom _room;
     private readonly Run _poison;
     private volatile bool _isBroken = true;
+    private Exception? _fault;
 
     public SetAsideSpecs()
     {
@@ -36,7 +37,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         _poison = _script.Step(room =>
         {
             _attempts.Enqueue(room.Now.Second);
-            room.Save(_isBroken ? throw new FormatException("broken") : new Tally { Text = room.State.Text + "!" });
+            room.Save(_isBroken ? throw _fault ?? new FormatException("broken") : new Tally { Text = room.State.Text + "!" });
         });
     }
 
@@ -60,6 +61,34 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.Equal("123", await TextOfAsync("b"));
         var calls = await CallsAsync();
         Assert.Equal((0, 1, 4), (calls.WaitingCount, calls.SetAsideCount, calls.SetAside[0].Failures));
+    }
+
+    [Theory]
+    [InlineData(4)]
+    [InlineData(int.MaxValue)]
+    public async Task A_refused_call_is_set_aside_at_once_and_arrives_when_an_operator_retries_it(int maxAttempts)
+    {
+        ((RoomRuntime)_room.Rooms).Options.MaxSendAttempts = maxAttempts;
+        await SendAsync("b", ChargeAndRefuse(), Append("1"));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.Zero));
+        Assert.Matches("The account is frozen.*set aside", failure.Message);
+        Assert.Equal(("1", 1), (await TextOfAsync("b"), Assert.Single((await CallsAsync()).SetAside).Failures));
+
+        _isBroken = false;
+        await ResolveAsync(RoomsRequest.Retry, key: null);
+        await _room.AdvanceAsync(TimeSpan.Zero);
+        Assert.Equal(("1!", 1), (await TextOfAsync("b"), await ChargesAsync()));
+    }
+
+    [Fact]
+    public async Task A_late_retry_of_a_call_that_was_refused_after_its_inner_call_needs_a_confirmation()
+    {
+        await SendAsync("b", ChargeAndRefuse());
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => _room.AdvanceAsync(TimeSpan.FromDays(3)));
+
+        Assert.True(Assert.Single((await CallsAsync()).SetAside).RepeatsEffects);
     }
 
     [Fact]
@@ -169,7 +198,7 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_call_keeps_its_place_when_the_write_that_sets_it_aside_or_drops_it_fails(bool isRefused)
+    public async Task A_call_keeps_its_place_when_the_write_that_sets_it_aside_fails(bool isRefused)
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1);
         var (isWriting, mayFail) = (RoomHarness.Gate(), RoomHarness.Gate());
@@ -204,9 +233,12 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         Assert.Equal("12", await rooms["b"].CallAsync(text));
     }
 
-    [Fact]
-    public async Task A_late_copy_of_a_failed_attempt_does_not_run_but_the_next_attempt_does()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_late_copy_of_a_failed_attempt_does_not_run_but_the_next_attempt_does(bool isRefused)
     {
+        _fault = isRefused ? new RoomException(RoomError.Refused, "No.") : null;
         await using var rooms = new RoomHarness(script: _script);
         await Assert.ThrowsAsync<RoomException>(() => DeliverAsync(rooms, attempt: 1, isResend: true));
         _isBroken = false;
@@ -303,6 +335,12 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     private Task<string> PoisonAsync(ScriptRoom room, CancellationToken cancel) => _script.RunAsync(_poison.Step, room, cancel);
+
+    private Run ChargeAndRefuse()
+    {
+        _fault = new RoomException(RoomError.Refused, "The account is frozen.");
+        return ChargeAndFail();
+    }
 
     private Run ChargeAndFail() =>
         _script.Step(async (room, cancel) => $"{await room.Other("c").CallAsync(new Increment(), cancel)}{await PoisonAsync(room, cancel)}");

@@ -36,6 +36,7 @@ public class RequestKindSpecs
         (new UserDeleteRequest(Attempt), "31|||(7, 2)"),
         (new CheckReaderRequest(), "32|||(0, 0)"),
         (new ProjectRequest(token: 42), "35||42|(0, 0)"),
+        (new CallRequest(Bid) { MustExist = true }, "36|Bid|{}|(0, 0)"),
     ];
 
     [Fact]

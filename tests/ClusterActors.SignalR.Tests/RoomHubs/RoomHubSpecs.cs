@@ -72,7 +72,7 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
     [InlineData("fleet.schedule", "new", "Balance", "not-offered")]
     [InlineData(null, "new", "Balance", "not-offered")]
     [InlineData("lobby", "main", "Balance", "not-offered")]
-    [InlineData("account", "new", "Balance", "not-found")]
+    [InlineData("account", "new", "Balance", "forbidden")]
     [InlineData("account", "new", "Freeze", "forbidden")]
     [InlineData("account", "", "Balance", "invalid-id")]
     [InlineData("account", null, "Balance", "invalid-id")]
@@ -90,7 +90,7 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
     [InlineData("/rooms", "cart", null, "not-offered", "not-offered")]
     [InlineData("/rooms", "bank", "new", "not-offered", "not-offered")]
     [InlineData("/rooms", "lobby", "Main", "not-found", "not-offered")]
-    [InlineData("/rooms", "account", "new", "not-found", "not-found")]
+    [InlineData("/rooms", "account", "new", "forbidden", "forbidden")]
     [InlineData(Guests, "account", "new", "forbidden", "forbidden")]
     [InlineData(Guests, "lobby", "main", "not-offered", "not-offered")]
     public async Task A_stream_that_is_not_offered_or_allowed_is_refused_and_starts_no_room(

@@ -4,8 +4,7 @@ namespace ClusterActors.TestBank;
 
 public sealed record Pay(Order Order) : IRoomCall;
 
-/// <summary>Adds money. Calls that differ in <c>Salt</c> have different keys.</summary>
-public sealed record Credit(Order Order, Guid? Salt = null) : IRoomCall;
+public sealed record Credit(Order Order) : IRoomCall;
 
 /// <summary>Adds or removes a guest. The reply is the number of the line that records it.</summary>
 public sealed record SetGuest(string Command, string User, bool IsWelcome) : IRoomCall<long>;
@@ -38,7 +37,10 @@ public sealed class AccountRoom(IRooms rooms, Sabotage sabotage) : BookRoom, IRo
         }
         else
         {
-            await rooms.Get<ShopRoom>(order.To).CallAsync(new Credit(order, sabotage.Without == Safeguard.NestedKeys ? Guid.NewGuid() : null), cancel);
+            var shop = rooms.Get<ShopRoom>(order.To);
+            await (sabotage.Without == Safeguard.NestedKeys
+                ? shop.CallOnceAsync(new Credit(order), $"{Guid.NewGuid()}", cancel)
+                : shop.CallAsync(new Credit(order), cancel));
             await sabotage.BeforeSave.PassAsync();
         }
 
