@@ -35,6 +35,9 @@ internal enum Verdict
 
     /// <summary>It changes nothing, and has a reply that is too large to store.</summary>
     Declines,
+
+    /// <summary>Its reply is over the limit, so the room drops its changes.</summary>
+    Overflows,
 }
 
 /// <summary>What one call, alarm or job does. It saves once, and can begin further plans, which is how a run mixes the features.</summary>
@@ -79,6 +82,15 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
 
     public bool Publishes { get; set; }
 
+    /// <summary>Whether each run of its parent gives it another argument, as the time or a new id would.</summary>
+    public bool Varies { get; set; }
+
+    /// <summary>Whether it is a command that must not create its room, as with <c>RoomIds.Existing</c>.</summary>
+    public bool MustExist { get; set; }
+
+    /// <summary>How often it has been made as an inner call.</summary>
+    public int Calls { get; set; }
+
     /// <summary>The size of its reply. A key stores the reply, so a large one moves the room's keys to a segment.</summary>
     public int ReplyPadding { get; set; }
 
@@ -91,6 +103,9 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
 
     /// <summary>Whether one of its runs has thrown, or it was set aside.</summary>
     public bool HasFailed { get; set; }
+
+    /// <summary>Whether it is an alarm that was set aside with the warning that a retry repeats its inner calls.</summary>
+    public bool WasRenewed { get; set; }
 
     /// <summary>Whether its caller has been told that nothing has happened.</summary>
     public bool WasDenied { get; set; }
@@ -115,6 +130,8 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
             Toggles is null ? null : $"toggles the access of {Toggles}",
             Deletes ? "deletes" : null,
             Publishes ? "publishes" : null,
+            Varies ? "varies" : null,
+            MustExist ? "needs an existing room" : null,
             ReplyPadding == 0 ? null : $"replies with {ReplyPadding} bytes",
             .. Children.Select(child => child.Describe()),
         ];

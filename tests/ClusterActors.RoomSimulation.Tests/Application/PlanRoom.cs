@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;
@@ -33,9 +34,9 @@ internal sealed record Peek : IRoomCall<int>;
 internal sealed record Query : IRoomQuery<Answer>;
 
 /// <summary>Runs a plan in a handler that cannot await.</summary>
-internal sealed record Do(int Plan) : IRoomCall<Answer>;
+internal sealed record Do(int Plan, int? Stamp = null) : IRoomCall<Answer>;
 
-internal sealed record DoAwaiting(int Plan) : IRoomCall<Answer>;
+internal sealed record DoAwaiting(int Plan, int? Stamp = null) : IRoomCall<Answer>;
 
 internal sealed record Tell(int Plan) : IRoomCall;
 
@@ -44,7 +45,7 @@ internal sealed record TellAwaiting(int Plan) : IRoomCall;
 /// <summary>A room that does what each <see cref="Plan"/> says, and reports its runs to the ledger.</summary>
 internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Sight>
 {
-    public static IRoomCall<Answer> CallOf(Plan plan) => plan.Awaits ? new DoAwaiting(plan.Id) : new Do(plan.Id);
+    public static IRoomCall<Answer> CallOf(Plan plan, int? stamp = null) => plan.Awaits ? new DoAwaiting(plan.Id, stamp) : new Do(plan.Id, stamp);
 
     public Sight View(string? viewer) => Sight.Of(State.Runs, viewer);
 
@@ -64,20 +65,7 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
         var verdict = Begin(plan);
         if (verdict == Verdict.Declines)
             return Answer.Declined;
-        try
-        {
-            foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
-            {
-                world.Ledger.NoteReply(instance, inner, await instance.Room(inner.Room).CallAsync(CallOf(inner), cancel));
-                if (State.Runs is [.., var earlier])
-                    world.Ledger.NoteSeen(instance, earlier, "A nested call");
-            }
-        }
-        catch (RoomException refusal) when (refusal.Error == RoomError.Refused)
-        {
-            plan.WasRefused = true;
-            throw;
-        }
+        await CallChildrenAsync(plan, cancel);
 
         // The wait can outlast the call, so it ends with the faults.
         if (world.Weather.IsStormy)
@@ -97,7 +85,7 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
         return default;
     }
 
-    protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
+    protected override async ValueTask OnAlarmAsync(string name, CancellationToken cancel)
     {
         var plan = world.Plans[int.Parse(name, CultureInfo.InvariantCulture)];
         world.Ledger.NoteAlarm(instance, plan, Now.ToUnixTimeMilliseconds());
@@ -106,8 +94,9 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
         var late = Now.ToUnixTimeMilliseconds() - RoomTurn.Current!.Record.Alarms[name].Due;
         if (late > Starts.SuspectAfter + world.Clocks.LargestStep)
             world.Starts.CheckSuspect(instance, plan.Room, UnfinishedTurn.KeyOfAlarm(name), RarePath.SuspectAlarm);
-        Finish(plan, Begin(plan));
-        return default;
+        var verdict = Begin(plan);
+        await CallChildrenAsync(plan, cancel);
+        Finish(plan, verdict);
     }
 
     protected override ValueTask OnJobFailedAsync(string name, string error, CancellationToken cancel)
@@ -117,6 +106,29 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     }
 
     private static string NameOf(Plan plan) => plan.Id.ToString(CultureInfo.InvariantCulture);
+
+    private async Task CallChildrenAsync(Plan plan, CancellationToken cancel)
+    {
+        try
+        {
+            foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
+            {
+                if (plan.Way == Way.Alarm && inner.Runs.Exists(run => run.IsDurable))
+                    world.Paths.Add(RarePath.RepeatedCallOfAlarm);
+                var call = CallOf(inner, inner.Varies ? ++inner.Calls : null);
+                world.Ledger.NoteReply(instance, inner, await instance.Room(inner.Room).AsServer().CallAsync(call, cancel));
+                if (State.Runs is [.., var earlier])
+                    world.Ledger.NoteSeen(instance, earlier, "A nested call");
+            }
+        }
+        catch (RoomException failure)
+        {
+            plan.WasRefused |= failure.Error == RoomError.Refused;
+            if (failure.ExceptionType == RunPosition.DivergedType && !instance.IsDead)
+                world.Ledger.NoteDiverged(plan, failure);
+            throw;
+        }
+    }
 
     private Verdict Begin(Plan plan)
     {
@@ -159,6 +171,8 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
             Publish(run.Id);
         if (plan.Deletes)
             Delete();
+        if (verdict == Verdict.Overflows)
+            return new Answer(run.Id, new string('x', 70_000));
         if (verdict != Verdict.Saves)
             End(plan, verdict);
         return new Answer(run.Id, new string('x', plan.ReplyPadding));

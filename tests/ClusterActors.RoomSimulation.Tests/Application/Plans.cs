@@ -23,6 +23,9 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _messages = dice.Rate(0.8);
     private readonly double _largeReplies = dice.Rate(0.3);
     private readonly double _declines = dice.Rate(0.8);
+    private readonly double _varying = dice.Rate(0.5);
+    private readonly double _existing = dice.Rate(0.5);
+    private readonly double _overflows = dice.Rate(0.1);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
 
     public IReadOnlyList<Plan> All => _all;
@@ -35,6 +38,9 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     public Plan New(Way way) => New(way, dice.Between(0, settings.Rooms.Count - 1), parent: null, depth: 0);
 
     public Plan New(Way way, RoomKey room) => New(way, settings.Rooms.Index().First(each => each.Item == room).Index, parent: null, depth: 0);
+
+    // A one-way call whose retry differs waits for its keys to expire, which takes longer than a run.
+    private static bool MayVary(Plan plan) => plan.Way == Way.InnerCall ? MayVary(plan.Parent!) : plan.Way != Way.Send;
 
     private Plan Add(Way way, RoomKey room, Plan? parent)
     {
@@ -54,12 +60,19 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         plan.Toggles = plan.Room.Type == ClubRoom.Type && dice.Chance(_toggles) ? dice.Pick(Settings.Users) : null;
         plan.Deletes = dice.Chance(_deletions);
         plan.Publishes = plan.Room.Type == AccountRoom.Type && dice.Chance(_messages);
+        plan.Varies = way == Way.InnerCall && MayVary(plan) && dice.Chance(_varying);
+        plan.MustExist = way == Way.Command && dice.Chance(_existing);
+        plan.Deletes |= plan.MustExist && dice.Chance(0.15);
 
         // Keys move to a segment in the background from 2 KiB on, and within the commit from 16 KiB on.
         plan.ReplyPadding = way is Way.Command or Way.KeyedCall or Way.InnerCall && dice.Chance(_largeReplies) ? dice.Pick(2100, 2100, 2100, 16_500) : 0;
-        AddVerdicts(plan, mayRefuse: !isBackground);
         if (depth < MaxDepth)
-            AddChildren(plan, room, depth + 1, mayAwait: !isBackground);
+            AddChildren(plan, room, depth + 1, mayAwait: way != Way.Job);
+
+        // The keys of such inner calls matter only in a second run.
+        if (plan.Children.Exists(child => child.Varies || (way == Way.Alarm && child.Way == Way.InnerCall)) && dice.Chance(0.5))
+            plan.Verdicts.Enqueue(Verdict.ThrowsLate);
+        AddVerdicts(plan, mayRefuse: !isBackground);
         return plan;
     }
 
@@ -70,6 +83,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         {
             plan.Verdicts.Enqueue(
                 plan.Way == Way.Call && dice.Chance(_declines) ? Verdict.Declines
+                : plan.Way == Way.Command && dice.Chance(_overflows) ? Verdict.Overflows
                 : mayRefuse && dice.Chance(_refusals) ? dice.Pick(Verdict.RefusesEarly, Verdict.RefusesLate)
                 : dice.Chance(_failures) ? dice.Pick(Verdict.ThrowsEarly, Verdict.ThrowsLate)
                 : Verdict.Saves);
@@ -79,13 +93,13 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
             plan.Verdicts.Clear();
     }
 
-    // Alarms and jobs give no keys to the calls that they await, so the manual promises nothing about those.
+    // Jobs give no keys to the calls that they await, so the manual promises nothing about those.
     private void AddChildren(Plan plan, int room, int depth, bool mayAwait)
     {
         var last = settings.Rooms.Count - 1;
         for (var count = 0; count < 2; count++)
         {
-            if (mayAwait && room < last && dice.Chance(_innerCalls / (count + 1)))
+            if (mayAwait && room < last && dice.Chance((plan.Way == Way.Alarm ? 0.6 : _innerCalls) / (count + 1)))
                 plan.Children.Add(New(Way.InnerCall, dice.Between(room + 1, last), plan, depth));
             if (dice.Chance(_sends / (count + 1) / depth))
                 plan.Children.Add(New(Way.Send, dice.Between(0, last), plan, depth));

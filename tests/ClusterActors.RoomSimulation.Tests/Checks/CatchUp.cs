@@ -19,7 +19,7 @@ internal static class CatchUp
         from child in run.Plan.Children
         where !world.Ledger.MayHaveHappened(child) && child.Way switch
         {
-            Way.Send => !child.WasRefused && !timeline.MayHaveDroppedWork,
+            Way.Send => !timeline.MayHaveDroppedWork,
             Way.Job => timeline.Current.Contains(run) && !timeline.MayHaveDroppedWork,
             Way.Alarm => timeline.Current.Contains(run) && !timeline.MayHaveDroppedWork && !run.Plan.Runs.Exists(each => IsBeyondTheRun(each.Time)),
             _ => false,

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Records;
@@ -113,6 +114,24 @@ internal sealed class Ledger(World world)
             CheckDenial(run);
     }
 
+    /// <summary>Checks that an inner call of a plan has been taken for another one only if it is one.</summary>
+    public void NoteDiverged(Plan plan, RoomException failure)
+    {
+        world.Paths.Add(RarePath.DivergedRetry);
+        var root = plan;
+        while (root.Way == Way.InnerCall)
+            root = root.Parent!;
+        if (!failure.MayHaveHappened || !root.WithDescendants().Any(each => each.Varies))
+            Fail($"A retry fails although it makes the same calls, or hides its first run: {plan}. {failure.Message}");
+    }
+
+    /// <summary>Checks the refusal of a command whose room does not exist, and that had taken effect before its attempt began.</summary>
+    public void NoteLateNotFound(Plan plan)
+    {
+        if (!MayRepeat(plan) && !world.Cluster.HasOverrun)
+            Fail($"A retry does not find its room, and so gets no reply: {plan}.");
+    }
+
     /// <summary>Checks that something that has left a room is durable.</summary>
     public void NoteSeen(Instance? instance, int id, string by)
     {
@@ -148,6 +167,8 @@ internal sealed class Ledger(World world)
             world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
         }
 
+        foreach (var (name, _) in record.Alarms.Where(alarm => alarm.Value is { IsSetAside: true, SafeUntil: not 0 }))
+            world.Plans[int.Parse(name, CultureInfo.InvariantCulture)].WasRenewed = true;
         var head = HeadOf(record);
         world.Journal.Note($"store: {room} is written with {(object?)head ?? "no state"}{RecordText.Of(record)}");
         if (head is null || head != timeline.Head)
@@ -213,6 +234,8 @@ internal sealed class Ledger(World world)
             Fail($"An effect happens twice: {plan}.");
         if (plan.Way is Way.Send or Way.Alarm or Way.Job && !MayHaveHappened(plan.Parent!))
             Fail($"An effect has no durable cause: {run}, but not {plan.Parent}.");
+        if (plan.MustExist && run.Previous is null)
+            Fail($"A command has created its room: {run}.");
         if (run.LastEntry != (run.Previous is { } previous ? previous.LastEntry + previous.Plan.Appends : 0))
             Fail($"The history and the state disagree: {run} finds {run.LastEntry} entries.");
         if (plan.Way == Way.Send)
@@ -245,5 +268,6 @@ internal sealed class Ledger(World world)
     private bool MayRepeat(Plan plan) =>
         (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall && world.Clocks.WereWrongSince(plan.IssuedAt))
         || world.Clocks.WereAheadThenBehindSince(plan.IssuedAt)
+        || plan is { Way: Way.InnerCall, Parent.WasRenewed: true }
         || (plan.Parent is { } parent && MayRepeat(parent));
 }

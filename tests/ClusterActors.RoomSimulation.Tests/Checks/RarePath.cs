@@ -38,6 +38,18 @@ internal enum RarePath
     /// <summary>A caller that was still waiting has got a mark, and has made its call anew.</summary>
     RestartedCall,
 
+    /// <summary>A retry has made another inner call than an earlier run.</summary>
+    DivergedRetry,
+
+    /// <summary>An alarm has made an inner call again that had taken effect.</summary>
+    RepeatedCallOfAlarm,
+
+    /// <summary>A command that needs an existing room was sent again after it had taken effect, and its room was deleted by then.</summary>
+    RetryAfterDeletion,
+
+    /// <summary>A page has learnt that a command has not happened, although no room has refused it.</summary>
+    ProvenFailure,
+
     ReportedGap,
     SuspectAlarm,
     SuspectCall,

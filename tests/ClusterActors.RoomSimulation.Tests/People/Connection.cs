@@ -1,7 +1,10 @@
 using System.Buffers;
 using System.Reflection;
 using System.Security.Claims;
+using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms;
 using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 using ClusterActors.SignalR;
 using Microsoft.AspNetCore.Http.Features;
@@ -17,10 +20,24 @@ internal sealed class Connection(World world, Instance instance, string user) : 
     {
         public static MethodInfo Method { get; } = typeof(PlanHub).GetMethod(nameof(Do))!;
 
-        public Task<Answer> Do(int id, string key)
+        public async Task<Answer> Do(int id, string key)
         {
             var plan = world.Plans[id];
-            return instance.Room(plan.Room).As(Context.UserIdentifier).CallOnceAsync(PlanRoom.CallOf(plan), key);
+            var room = (RoomRef)instance.Room(plan.Room).As(Context.UserIdentifier);
+            var hasHappened = plan.Runs.Exists(run => run.IsDurable);
+            if (plan.MustExist && hasHappened && world.Ledger[plan.Room].Head is null)
+                world.Paths.Add(RarePath.RetryAfterDeletion);
+            try
+            {
+                var answer = await (plan.MustExist ? room.OnlyIfExists() : room).CallOnceAsync(PlanRoom.CallOf(plan), key);
+                world.Ledger.NoteSeen(instance, answer.Run, "A hub");
+                return answer;
+            }
+            catch (RoomException refusal) when (refusal.IsDenial && plan.MustExist && hasHappened && !instance.IsDead)
+            {
+                world.Ledger.NoteLateNotFound(plan);
+                throw;
+            }
         }
     }
 
@@ -58,6 +75,10 @@ internal sealed class Connection(World world, Instance instance, string user) : 
             if (instance.IsDead)
                 return;
             world.Journal.Note($"{instance} answers {user} for plan {args[0]}: {reply.Error ?? $"run {(reply.Result as Answer)?.Run}"}");
+
+            // Random faults rarely lose the reply of a command that has deleted its room.
+            if (world.Plans[(int)args[0]!] is { MustExist: true, Deletes: true } && reply.Error is null && world.Weather.IsStormy && world.Dice.Chance(0.5))
+                result.TrySetException(new IOException("The reply is lost."));
             world.Scheduler.After(
                 world.Weather.MessageDelay(),
                 machine: null,
@@ -84,7 +105,8 @@ internal sealed class Connection(World world, Instance instance, string user) : 
         catch (Exception failure)
         {
             var detail = failure is HubException ? $" HubException: {failure.Message}" : "";
-            return CompletionMessage.WithError("1", $"An unexpected error occurred invoking '{Method}' on the server.{detail}");
+            var reply = CompletionMessage.WithError("1", $"An unexpected error occurred invoking '{Method}' on the server.{detail}");
+            return RoomRefusals.ErrorFor(reply) ?? reply;
         }
     }
 }

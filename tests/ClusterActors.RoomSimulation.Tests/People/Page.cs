@@ -1,4 +1,5 @@
 using ClusterActors.RoomSimulation.Tests.Application;
+using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Engine;
 using ClusterActors.RoomSimulation.Tests.Fleet;
 using ClusterActors.SignalR;
@@ -62,6 +63,8 @@ internal sealed class Page : ICommandChannel
         catch (CommandException failure)
         {
             _world.Journal.Note($"{this} learns that {plan} has failed with {failure.Code}, and {(failure.MayHaveHappened ? "may have" : "has not")} happened");
+            if (failure is { MayHaveHappened: false, Code: "too-large" or "failed" or "unavailable" })
+                _world.Paths.Add(RarePath.ProvenFailure);
             if (!failure.MayHaveHappened)
                 _world.Ledger.NoteDenial(plan);
             return false;
