@@ -42,7 +42,7 @@ public sealed class DisposableDeploymentSpecs : IDisposable
         await server.PostAsync("api/v1/namespaces", """{ "metadata": { "name": "shop", "labels": { "pod-security.kubernetes.io/warn": "restricted" } } }""");
 
         await helm.UpgradeAsync("--install", OnPostgreSql, "--set=workers.replicas=4");
-        await helm.UpgradeAsync(OnPostgreSql, Everything, "--set=postgreSql.schema=chat");
+        await helm.UpgradeAsync(OnPostgreSql, Everything, "--set=postgreSql.schema=chat", "--set=settings=clusterActors.worker.handler = chat");
         await helm.RefusesUpgradeAsync("cannot move to or from PostgreSQL", "--reset-values");
 
         var spec = (await server.GetAsync(Deployment)).GetProperty("spec");
