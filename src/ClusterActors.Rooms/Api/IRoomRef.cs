@@ -107,6 +107,7 @@ public interface IRoomRef
     /// <remarks>
     /// It pauses while the room moves or its worker has failed, and then continues. It costs no write, and keeps the room running.
     /// It ends with a <see cref="RoomException"/> if the view throws, refuses or is too large, if the user may not read, or if the room cannot start.
+    /// Before its first item, it can also end with <see cref="RoomError.Overloaded"/> if this instance is short of memory. Watch again after a pause.
     /// In an HTTP response, it also ends when the application stops. See also <see cref="RoomAttribute.WatchOnlyIfExists"/>.
     /// <para>
     /// One second after that stop, a response that has not begun gets status 503. After two, a client that does not read is disconnected. A stop
@@ -141,7 +142,8 @@ public interface IRoomRef
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
     /// <remarks>
     /// It leaves out erased entries, and those that cannot be read, which it logs. It ends with a <see cref="RoomException"/> of the code
-    /// <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted.
+    /// <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted. Before its first item, it can also end with
+    /// <see cref="RoomError.Overloaded"/> if this instance is short of memory.
     /// <para>
     /// A watch that has no entry yet is never refused for trimming. Right after an append, a watch of the newest entries can begin a few entries
     /// early.

@@ -28,7 +28,7 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     /// <remarks>For <see cref="RoomError.Overloaded"/>, it names <see cref="OutOfMemoryException"/> if the room has kept running out of memory.</remarks>
     public string? ExceptionType { get; init; }
 
-    /// <summary>For <see cref="RoomError.Refused"/>, the code that the room has given, if any.</summary>
+    /// <summary>For <see cref="RoomError.Refused"/>, the code that the room has given, if any. A new watch can have <c>overloaded</c>.</summary>
     /// <exception cref="ArgumentException">The code does not have 1 to 64 ASCII letters, digits, dots, hyphens or underscores.</exception>
     public string? Code
     {
