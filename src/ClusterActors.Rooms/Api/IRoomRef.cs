@@ -127,7 +127,7 @@ public interface IRoomRef
     /// <inheritdoc cref="WatchAsync"/>
     IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
 
-    /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries.</summary>
+    /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries and other classes.</summary>
     /// <remarks>
     /// A room with <see cref="IRoomAccess"/> starts, to decide about a user.
     /// <para>To read one entry, pass <c>before: number + 1, limit: 1</c> and compare its number. If it is erased, you get an earlier one.</para>
@@ -141,8 +141,8 @@ public interface IRoomRef
 
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
     /// <remarks>
-    /// It leaves out erased entries, and those that cannot be read, which it logs. It ends with a <see cref="RoomException"/> of the code
-    /// <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted. Before its first item, it can also end with
+    /// It leaves out erased entries, those of another class, and those that cannot be read, which it logs. It ends with a
+    /// <see cref="RoomException"/> of the code <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted. Before its first item, it can also end with
     /// <see cref="RoomError.Overloaded"/> if this instance is short of memory.
     /// <para>
     /// A watch that has no entry yet is never refused for trimming. Right after an append, a watch of the newest entries can begin a few entries
