@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Actors.Worker;
@@ -28,6 +29,37 @@ internal static class RefusalNotice
         catch (JsonException)
         {
             return null;
+        }
+    }
+
+    /// <summary>Returns a text that a room publishes. If a client could take it for a notice, it becomes a JSON string.</summary>
+    public static byte[] Escape(byte[] text) => HasMember(text) ? JsonSerializer.SerializeToUtf8Bytes(Encoding.UTF8.GetString(text)) : text;
+
+    // A handler's client has a parser of its own, so any spelling and position of the member counts.
+    private static bool HasMember(ReadOnlySpan<byte> text)
+    {
+        if (text.TrimStart(" \t\r\n"u8) is not [(byte)'{', ..] || (!text.Contains((byte)'$') && text.IndexOf("\\u0024"u8) < 0))
+            return false;
+        var reader = new Utf8JsonReader(text, new JsonReaderOptions { MaxDepth = int.MaxValue });
+        try
+        {
+            while (reader.Read())
+            {
+                var isTopLevelName = reader is { TokenType: JsonTokenType.PropertyName, CurrentDepth: 1 };
+                if (isTopLevelName && Member.Equals(reader.GetString(), StringComparison.OrdinalIgnoreCase))
+                    return true;
+            }
+
+            return false;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+        catch (InvalidOperationException)
+        {
+            // A name is not valid Unicode, which would not stop a browser.
+            return true;
         }
     }
 }

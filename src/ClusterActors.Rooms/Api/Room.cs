@@ -113,7 +113,10 @@ public abstract class Room
     }
 
     /// <summary>Sends a raw text message, for a handler's own format. For the clients of a hub, use <see cref="PublishText"/>.</summary>
-    /// <remarks>A hub parses a text that is valid JSON, so its client receives <c>2024</c> as a number.</remarks>
+    /// <remarks>
+    /// A hub parses a text that is valid JSON, so its client receives <c>2024</c> as a number. An object with the member <c>$refused</c> would
+    /// imitate the notice of <see cref="IRoomAccess"/>, and is sent as by <see cref="PublishText"/>.
+    /// </remarks>
     /// <exception cref="ArgumentException">The message is too long for a group.</exception>
     protected void Publish(string text) => Turn.Publish(MessageKind.Text, Encoding.UTF8.GetBytes(text));
 

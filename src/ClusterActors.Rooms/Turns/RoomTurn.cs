@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
+using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Api;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
@@ -313,6 +314,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public void Publish(MessageKind messageKind, byte[] payload, string? recipient = null)
     {
         CheckMayChange();
+        if (messageKind == MessageKind.Text)
+            payload = RefusalNotice.Escape(payload);
         if (payload.Length > context.Node.Audience.MaxBytes)
             throw new ArgumentException(
                 $"The message has {payload.Length} bytes; the limit is {context.Node.Audience.MaxBytes} (connection.maxMessageBytes less the header).");
