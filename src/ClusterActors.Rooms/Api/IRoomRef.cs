@@ -23,6 +23,7 @@ public interface IRoomRef
     /// At most 256 bytes of UTF-8 without control characters; <see langword="null"/> for an anonymous user. Take it from the server's knowledge of the user.
     /// </param>
     /// <exception cref="ArgumentException">The name is empty, too long or has a control character.</exception>
+    /// <exception cref="RoomException">The name is <see langword="null"/> in a hub whose user is signed in but has no identifier.</exception>
     IRoomRef As(string? user) => throw NotImplemented();
 
     /// <summary>Returns a reference to the same room that acts for the application itself. <see cref="IRoomAccess"/> is not asked.</summary>
