@@ -102,11 +102,17 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether the call has published or called another room, so that it must not start anew. It is not serialized.</summary>
     public bool HasActed { get; init; }
 
+    /// <summary>For a reply to a <see cref="WatchPoll"/>, whether it is still needed. It is not serialized.</summary>
+    public FeedInterest? Interest { get; init; }
+
     /// <summary>Why the call failed.</summary>
     public string? Error { get; init; }
 
     /// <summary>The full name of the exception that the room threw. It is only ever used as text.</summary>
     public string? ErrorType { get; init; }
+
+    /// <summary>Returns the reply without its result if its <see cref="Interest"/> has ended.</summary>
+    public RoomReply AsNeededNow() => Interest is { HasEnded: true } ? this with { Json = [] } : this;
 
     /// <summary>Creates the reply of a request whose result is a number.</summary>
     public static RoomReply WithNumber(RoomRequest request, int number) => new(request.Id, RoomStatus.Done, JsonSerializer.SerializeToUtf8Bytes(number));

@@ -13,6 +13,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <remarks>
 /// One poll is always in flight. A second one carries a change of the topics, and makes the room answer the first. Replies are applied
 /// in the order of their polls and numbers, because each builds on the one before. After a gap, the feed begins again with whole values.
+/// The poll that removes the last topic never waits for the others, because it keeps the room's worker from sending their replies.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer.")]
 internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef actor)
@@ -101,7 +102,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     /// <summary>Sends the polls that are needed.</summary>
     public void Continue()
     {
-        while (!_isPaused && (InFlight == 0 ? HasChanges || _byName.Count > 0 : HasChanges && InFlight == 1))
+        while (!_isPaused && (InFlight == 0 ? HasChanges || _byName.Count > 0 : HasChanges && (InFlight == 1 || _byName.Count == 0)))
         {
             var length = 0;
             var added = _added.TakeWhile(topic => (length += topic.Name.Length + 4) <= MaxAddedLength).ToList();

@@ -97,6 +97,8 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         public long Sequence { get; set; }
 
+        public FeedInterest Interest { get; } = new();
+
         /// <inheritdoc cref="WatchPoll.TakesParts"/>
         public bool TakesParts { get; set; }
 
@@ -163,7 +165,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         if (poll.Sequence != feed.Sequence + 1)
         {
-            Reply(request, []);
+            Reply(request, [], interest: null);
             return;
         }
 
@@ -181,6 +183,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         Remove(feed, poll.Removed);
         if (feed.Watches.Count > 0)
             return;
+        feed.Interest.HasEnded = true;
         EndPoll(feed);
         _feeds.Remove(poll.Feed);
     }
@@ -344,7 +347,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         _changes.Clear();
         feed.Credit -= Math.Max(reply.Length, WatchPoll.MinPushBytes);
         if (isAllSent && feed.Credit > 0)
-            Send(feed.Held!, new RoomReply(feed.Held!.Id, RoomStatus.InProgress, reply));
+            Send(feed.Held!, new RoomReply(feed.Held!.Id, RoomStatus.InProgress, reply) { Interest = feed.Interest });
         else
             EndPoll(feed, reply);
     }
@@ -367,11 +370,12 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             return;
         (feed.Held, feed.SentTo) = (null, held.ReplyTo as IQueuedReplyTarget);
         feed.Due = clock.Now + WatchPoll.Timeout;
-        Reply(held, reply ?? WatchReply.Write(feed.Sender, feed.NextNumber, [], out _));
+        Reply(held, reply ?? WatchReply.Write(feed.Sender, feed.NextNumber, [], out _), feed.Interest);
     }
 
     // It counts as recorded, so that a resend gets the same reply without a write.
-    private void Reply(RoomRequest request, byte[] bytes) => Send(request, new RoomReply(request.Id, RoomStatus.Done, bytes) { IsRecorded = true });
+    private void Reply(RoomRequest request, byte[] bytes, FeedInterest? interest) =>
+        Send(request, new RoomReply(request.Id, RoomStatus.Done, bytes) { IsRecorded = true, Interest = interest });
 
     private void Send(RoomRequest request, RoomReply reply)
     {

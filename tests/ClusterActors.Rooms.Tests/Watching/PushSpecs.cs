@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
@@ -49,7 +50,7 @@ public sealed class PushSpecs : IAsyncLifetime
         _host.Router.Send(request with
         {
             Body = new WatchRequest(poll),
-            ReplyTo = new Relay(reply: reply => _carry(reply, () => request.ReplyTo!.OnReply(reply))),
+            ReplyTo = new Relay(reply: reply => _carry(reply, () => request.ReplyTo!.OnReply(reply.AsNeededNow()))),
         });
     }));
 
@@ -76,6 +77,47 @@ public sealed class PushSpecs : IAsyncLifetime
 
         Assert.InRange(_polls.Count, fewestPolls, mostPolls);
         Assert.Equal(1, Feeds);
+    }
+
+    [Fact]
+    public async Task The_room_learns_that_the_last_watcher_has_left_while_the_replies_to_two_polls_still_wait()
+    {
+        var waiting = new ConcurrentQueue<RoomReply>();
+        _carry = (reply, _) => waiting.Enqueue(reply);
+        using var left = new CancellationTokenSource();
+        var ann = _rooms.Room.WatchAsync<Tally>("ann").FirstAsync(left.Token).AsTask();
+        await Eventually.EqualsAsync(1, () => _polls.Count, "polls");
+        var bob = _rooms.Room.WatchAsync<Tally>("bob").FirstAsync(left.Token).AsTask();
+        await Eventually.HoldsAsync(() => waiting.Any(reply => reply.Status == RoomStatus.Done), "the second poll has ended the first");
+        Assert.DoesNotContain(waiting, reply => reply.Interest is { HasEnded: true });
+
+        await left.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(ann, bob));
+        await Eventually.HoldsAsync(() => waiting.All(reply => reply.Json.Length == 0 || reply.Interest is { HasEnded: true }), "no reply is needed");
+    }
+
+    [Fact]
+    public async Task A_new_watcher_gets_its_view_although_the_replies_for_one_that_has_left_arrive_without_values()
+    {
+        var waiting = new ConcurrentQueue<(RoomReply Reply, Action Arrive)>();
+        _carry = (reply, arrive) => waiting.Enqueue((reply, arrive));
+        using var left = new CancellationTokenSource();
+        var first = _rooms.Room.WatchAsync<Tally>().FirstAsync(left.Token).AsTask();
+        await Eventually.HoldsAsync(() => !waiting.IsEmpty, "the view waits");
+        await left.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+        await Eventually.HoldsAsync(() => waiting.Count(each => each.Reply.Status == RoomStatus.Done) >= 2, "both polls have ended");
+        await using var views = _rooms.Room.WatchAsync<Tally>().Read();
+        var view = views.NextAsync();
+        await Eventually.EqualsAsync(1, () => _rooms.Runtime.Feeds.Watchers.Count, "watched rooms");
+
+        _carry = (_, arrive) => arrive();
+        foreach (var (_, arrive) in waiting)
+            arrive();
+
+        Assert.Equal(0, (await view).Count);
+        Assert.Equal(2, Feeds);
     }
 
     [Fact]

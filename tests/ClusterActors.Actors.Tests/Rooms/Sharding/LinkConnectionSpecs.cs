@@ -248,8 +248,47 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         Drain();
 
         await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == (waitsForBacklog ? 1 : 2));
-        Assert.Equal(waitsForBacklog ? [1, 1, 2] : [2], await SentAsync(waitsForBacklog ? 3 : 1));
+        Assert.Equal(waitsForBacklog ? [2, 1, 1] : [2], await SentAsync(waitsForBacklog ? 3 : 1));
         Assert.False(path.IsQueued);
+    }
+
+    [Fact]
+    public async Task Calls_and_their_large_replies_do_not_wait_behind_a_backlog_of_polls()
+    {
+        await ReplyFromPeerAsync(RoomStatus.Done);
+        _connection.HasRoom = false;
+        for (var sequence = 1; sequence <= 4; sequence++)
+            await QueueReplyAsync(PollOf(sequence));
+        await QueueReplyAsync(RequestOf(5), bytes: 5000);
+        await QueueReplyAsync(RequestOf(6), bytes: 5000);
+        for (var sequence = 11; sequence <= 13; sequence++)
+            _outbox.Send(PollOf(sequence));
+        _outbox.Send(RequestOf(14));
+        await FlushedAsync();
+
+        Drain();
+
+        var sent = await SentAsync(10);
+        Assert.Equal([5, 1, 6, 2, 3, 4], sent.Where(sequence => sequence < 10));
+        Assert.Equal([14, 11, 12, 13], sent.Where(sequence => sequence > 10));
+    }
+
+    [Fact]
+    public async Task A_queued_reply_that_no_watcher_needs_any_more_leaves_without_its_values()
+    {
+        _connection.HasRoom = false;
+        var left = new FeedInterest();
+        await QueueReplyAsync(PollOf(1), interest: left);
+        await QueueReplyAsync(PollOf(2), interest: new FeedInterest());
+
+        left.HasEnded = true;
+        Drain();
+
+        foreach (var bytes in (int[])[0, Large])
+        {
+            var sent = (RoomCodec.ShardReply)await _wire.FishForMessageAsync(item => item is RoomCodec.ShardReply, Eventually.Limit);
+            Assert.Equal((RoomStatus.Done, bytes), (sent.Reply.Status, sent.Reply.Json.Length));
+        }
     }
 
     [Fact]
@@ -421,11 +460,11 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
     }
 
     /// <summary>Lets the other worker send a request, and replies to it.</summary>
-    private async Task QueueReplyAsync(RoomRequest sent, int bytes = Large)
+    private async Task QueueReplyAsync(RoomRequest sent, int bytes = Large, FeedInterest? interest = null)
     {
         SendFromPeer(batch => RoomCodec.Write(batch, sent, wantsReply: true));
         var request = RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox);
-        request.ReplyTo!.OnReply(new RoomReply(request.Id, RoomStatus.Done, new byte[bytes]));
+        request.ReplyTo!.OnReply(new RoomReply(request.Id, RoomStatus.Done, new byte[bytes]) { Interest = interest });
         await FlushedAsync();
     }
 
@@ -447,6 +486,8 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         {
             ReplyTo = this,
         };
+
+    private RoomRequest PollOf(int sequence) => RequestOf(sequence) with { Body = new WatchRequest(new WatchPoll(sequence, 1, [], [])) };
 
     private async Task ReplyFromPeerAsync(RoomStatus status)
     {
