@@ -28,6 +28,7 @@ internal sealed class RoomContext
             throw new InvalidOperationException(problems);
         Types = new RoomTypes(options, classes, services.GetService<RoomCatalog>() ?? new RoomCatalog(options, [.. classes]));
         Caller = new RoomCaller(Types, options, Clock, _startNode);
+        Records = new SharedRecordReads(this);
     }
 
     /// <summary>The clock of deadlines, retries, idle time and periodic work. Alarms and timers follow <see cref="RoomNode.Clock"/>.</summary>
@@ -43,6 +44,8 @@ internal sealed class RoomContext
     public RoomTypes Types { get; }
 
     public RoomCaller Caller { get; }
+
+    public SharedRecordReads Records { get; }
 
     public RoomHosting Hosting { get; } = new();
 

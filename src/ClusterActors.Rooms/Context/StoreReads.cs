@@ -2,7 +2,6 @@ using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
-using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Context;
 
@@ -17,14 +16,8 @@ internal static class StoreReads
         !(await RecordAsync(context, room, cancellation).ConfigureAwait(false)).IsEmpty;
 
     /// <summary>Reads the record of a room, which is empty if the store has none.</summary>
-    public static Task<RoomRecord> RecordAsync(RoomContext context, RoomKey room, CancellationToken cancellation) => RetryAsync(
-        context,
-        room.Type,
-        $"look for {room}",
-        async token => await context.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
-            ? RoomRecordJson.Read(stored.Json, out _)
-            : RoomRecord.Empty,
-        cancellation);
+    public static Task<RoomRecord> RecordAsync(RoomContext context, RoomKey room, CancellationToken cancellation) =>
+        RetryAsync(context, room.Type, $"look for {room}", _ => context.Records.ReadAsync(room), cancellation);
 
     /// <summary>Repeats a read, and so waits for the node and the store as long as a call would.</summary>
     /// <param name="context">The worker's rooms.</param>

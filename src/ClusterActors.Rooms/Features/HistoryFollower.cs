@@ -169,8 +169,8 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         _passed = _given;
         if (after > Log.Last)
             throw Deleted();
-        if (after < 0 && await ReadPageAsync<T>(long.MaxValue, (int)-after, cancellation).ConfigureAwait(false) is [.., var oldest])
-            _passed = oldest.Number - 1;
+        if (after < 0 && await FindOldestOfNewestAsync<T>((int)-after, cancellation).ConfigureAwait(false) is > 0 and var oldest)
+            _passed = oldest - 1;
         _revision = isReturning ? Log.Edits?.RevisionKnownWith(after) ?? 0 : Log.Revision;
         _id = Log.Id;
         _shortId = _id[..Math.Min(_id.Length, ShortIdLength)];

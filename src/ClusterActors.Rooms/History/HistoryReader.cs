@@ -50,30 +50,24 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
 
     protected RoomException Trimmed() => Refusal($"The history of {room} begins at entry {Log.First}. The earlier entries were trimmed.");
 
-    /// <summary>Reads the newest entries before a number that are neither erased nor of another class, newest first.</summary>
-    protected async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync<T>(long before, int limit, CancellationToken cancellation)
+    /// <summary>Finds the oldest of a number of the newest entries that are neither erased nor of another class. It keeps none of them.</summary>
+    /// <returns>Its number; 0 if there is none.</returns>
+    protected async Task<long> FindOldestOfNewestAsync<T>(int count, CancellationToken cancellation)
     {
-        var id = Log.Id;
-        List<(long Number, HistoryItem Item)> page = [];
-        for (var last = Math.Min(Log.Last, before - 1); page.Count < limit && last >= Log.First;)
+        var (id, oldest, missing) = (Log.Id, 0L, count);
+        for (var last = Log.Last; missing > 0 && last >= Log.First;)
         {
-            // The segments of a block can be found only in ascending order.
-            var first = Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));
-            List<HistoryItem> run = [];
-            while (first + run.Count <= last && await ReadFromAsync(first + run.Count, cancellation).ConfigureAwait(false) is [_, ..] items)
-                run.AddRange(items);
+            var first = RunOf(last);
+            var numbers = await ScanAsync<T>(first, last, cancellation).ConfigureAwait(false);
             if (Log.Id != id)
-                return await ReadPageAsync<T>(before, limit, cancellation).ConfigureAwait(false);
-            if (first + run.Count <= last)
+                return await FindOldestOfNewestAsync<T>(count, cancellation).ConfigureAwait(false);
+            if (numbers is null)
                 continue;
-            for (; last >= first && page.Count < limit; last--)
-            {
-                if (run[(int)(last - first)] is var item && IsFor<T>(item))
-                    page.Add((last, item));
-            }
+            oldest = numbers.Length > 0 ? numbers[^Math.Min(missing, numbers.Length)] : oldest;
+            (missing, last) = (missing - numbers.Length, first - 1);
         }
 
-        return page;
+        return oldest;
     }
 
     /// <summary>Reads from an entry to the end of its segment.</summary>
@@ -95,11 +89,8 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         return [];
     }
 
-    protected Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) => RetryAsync(
-        async token => await context.Node.Store.ReadAsync(room, token).ConfigureAwait(false) is { } stored
-            ? RoomRecordJson.Read(stored.Json, out _).History
-            : HistoryLog.Empty,
-        cancellation);
+    protected async Task<HistoryLog> ReadLogAsync(CancellationToken cancellation) =>
+        (await RetryAsync(_ => context.Records.ReadAsync(room), cancellation).ConfigureAwait(false)).History;
 
     /// <summary>Whether an entry is neither erased nor of another class.</summary>
     protected bool IsFor<T>(HistoryItem item) => item.Value is { } value && !context.Types.Json.EntryClasses.IsOther(typeof(T), item.Class, value);
@@ -138,6 +129,57 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         StoreReads.RetryAsync(context, room.Type, $"read the history of {room}", read, cancellation);
 
     protected virtual Task<HistoryExtent> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
+
+    /// <summary>Returns where to begin in order to reach an entry. The segments of a block can be found only in ascending order.</summary>
+    private long RunOf(long last) => Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));
+
+    /// <summary>Reads the newest entries before a number that are neither erased nor of another class, newest first.</summary>
+    private async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync<T>(long before, int limit, CancellationToken cancellation)
+    {
+        var id = Log.Id;
+        List<(long Number, HistoryItem Item)> page = [];
+        for (var last = Math.Min(Log.Last, before - 1); page.Count < limit && last >= Log.First;)
+        {
+            var first = RunOf(last);
+            List<HistoryItem> run = [];
+            while (first + run.Count <= last && await ReadFromAsync(first + run.Count, cancellation).ConfigureAwait(false) is [_, ..] items)
+                run.AddRange(items);
+            if (Log.Id != id)
+                return await ReadPageAsync<T>(before, limit, cancellation).ConfigureAwait(false);
+            if (first + run.Count <= last)
+                continue;
+            for (; last >= first && page.Count < limit; last--)
+            {
+                if (run[(int)(last - first)] is var item && IsFor<T>(item))
+                    page.Add((last, item));
+            }
+        }
+
+        return page;
+    }
+
+    /// <summary>Lists the entries of a run that are neither erased nor of another class.</summary>
+    /// <returns><see langword="null"/> if a trim or a deletion has removed a part of the run.</returns>
+    private async ValueTask<long[]?> ScanAsync<T>(long first, long last, CancellationToken cancellation)
+    {
+        var (log, scanned) = (Log, ScannedRuns.Of(Log));
+        if (scanned.TryGetValue((typeof(T), first, last), out var known))
+            return known;
+        List<long> numbers = [];
+        for (var next = first; next <= last;)
+        {
+            var items = await ReadFromAsync(next, cancellation).ConfigureAwait(false);
+            if (items.Count == 0 || Log.Id != log.Id)
+                return null;
+            for (var index = 0; index < items.Count && next <= last; index++, next++)
+            {
+                if (IsFor<T>(items[index]))
+                    numbers.Add(next);
+            }
+        }
+
+        return scanned[(typeof(T), first, last)] = [.. numbers];
+    }
 
     private async Task<IReadOnlyList<HistoryItem>> ReadSegmentAsync(long number, CancellationToken cancellation)
     {

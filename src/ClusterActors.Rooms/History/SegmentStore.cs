@@ -198,7 +198,8 @@ internal sealed class SegmentStore(RoomContext context)
         try
         {
             using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
-            return ItemsOf(await Store.ReadAsync(read.Key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false));
+            var stored = await Store.ReadAsync(read.Key, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+            return await ReadLane.RunAsync(() => ItemsOf(stored)).ConfigureAwait(false);
         }
         finally
         {

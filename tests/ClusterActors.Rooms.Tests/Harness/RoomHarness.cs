@@ -34,6 +34,9 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
     /// <summary>Wraps each write of a record.</summary>
     public Func<Func<Task<string?>>, Task<string?>> OnWrite { get; set; } = write => write();
 
+    /// <summary>Wraps each read of a record.</summary>
+    public Func<Func<Task<StoredRoom?>>, Task<StoredRoom?>> OnRead { get; set; } = read => read();
+
     public Func<Task> BeforeAddAlarm { get; set; } = () => Task.CompletedTask;
 
     private IRoomStore Reachable => Outage is null ? Inner : throw Outage;
@@ -57,7 +60,7 @@ internal sealed class FaultyStore(IRoomStore inner) : IRoomStore
         return gate;
     }
 
-    public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => Reachable.ReadAsync(room, cancellation);
+    public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) => OnRead(() => Reachable.ReadAsync(room, cancellation));
 
     public Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
