@@ -223,7 +223,8 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
                 return $"This worker already has {toSameRoom} calls to the room in flight; RoomOptions.MailboxSize is {mailboxSize}.";
         }
 
-        return "This worker has more than 100,000 calls to rooms in flight.";
+        // The runs of slots of busy rooms grow together, so this can happen long before all slots are taken.
+        return "This worker has too many calls to rooms in flight. The limit is lower when many of them wait for the same rooms.";
     }
 
     private void Sweep()
