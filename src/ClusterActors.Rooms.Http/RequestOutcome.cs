@@ -64,7 +64,7 @@ internal sealed class RequestOutcome(HttpResponse response, Func<RoomException, 
         if (Refusal is not null && (Wraps(failure) || (_hadStarted && failure is InvalidOperationException)))
             return true;
         var isStop = failure is RoomException { Error: RoomError.Unavailable } && ResponseScope.Current is { HasStopped: true };
-        (_thrown, _hadStarted, Refusal) = (failure, response.HasStarted, isStop ? (RoomException)failure : ClientRefusal.Of(failure));
+        (_thrown, _hadStarted, Refusal) = (failure, response.HasStarted, isStop ? (RoomException)failure : ClientRefusal.OfStream(failure));
         return Refusal is not null;
     }
 

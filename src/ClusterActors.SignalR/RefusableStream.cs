@@ -31,7 +31,7 @@ internal sealed class RefusableStream(string invocationId, StreamLimit limit) : 
 
     protected override bool OnFailure(Exception failure, bool isCanceled)
     {
-        if (ClientRefusal.Of(failure) is not { } refusal)
+        if (ClientRefusal.OfStream(failure) is not { } refusal)
             return false;
         Refusal = refusal;
         return true;

@@ -106,7 +106,7 @@ internal sealed class RoomRefusals : IHubFilter
             (result as IRoomStream)?.ResumeInline();
             return stream is null || result is null ? result : wrap(stream, result);
         }
-        catch (Exception failure) when (ClientRefusal.Of(failure) is { } refusal)
+        catch (Exception failure) when (ClientRefusal.OfStream(failure) is { } refusal)
         {
             if (stream is null)
                 throw new HubException(ClientRefusal.TextOf(refusal), failure);

@@ -35,6 +35,9 @@ public sealed class WatchLimitSpecs : IDisposable
 
         public Task Post(string id, int length) => rooms.Get<WallRoom>(id).CallAsync(new Post(length));
 
+        public async Task<IAsyncEnumerable<int>> Overloaded(bool isEarly) =>
+            isEarly ? (await OverloadedWatch().ToListAsync()).ToAsyncEnumerable() : OverloadedWatch();
+
         public ChannelReader<int> Nothing()
         {
             var channel = Channel.CreateBounded<int>(1);
@@ -77,6 +80,25 @@ public sealed class WatchLimitSpecs : IDisposable
             Assert.EndsWith("(too-many)", error, StringComparison.Ordinal);
         Assert.EndsWith("(too-many)", await TryWatchAsync(client, "d", _limit.Token), StringComparison.Ordinal);
         await app.StopAsync();
+    }
+
+    [Fact]
+    public async Task A_watch_for_which_the_instance_has_no_capacity_gets_a_code_in_a_hub_and_status_503_over_HTTP()
+    {
+        await using var app = await StartAsync();
+        await using var client = await HubClient.ConnectAsync($"{app.Urls.Single()}/wall");
+
+        foreach (var isEarly in (bool[])[false, true])
+        {
+            var items = client.Connection.StreamAsync<int>("Overloaded", isEarly).ToListAsync(_limit.Token).AsTask();
+            Assert.Equal("Try again later. (overloaded)", (await Assert.ThrowsAsync<HubException>(() => items)).Message);
+        }
+
+        using var events = await OpenAsync(app, "overloaded");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, events.StatusCode);
+        Assert.Contains("\"code\":\"overloaded\"", await events.Content.ReadAsStringAsync(_limit.Token), StringComparison.Ordinal);
+        await app.StopAsync();
+        AssertNoFailureIsLogged();
     }
 
     [Fact]
@@ -126,6 +148,9 @@ public sealed class WatchLimitSpecs : IDisposable
         AssertNoFailureIsLogged();
     }
 
+    private static IAsyncEnumerable<int> OverloadedWatch() =>
+        AsyncEnumerable.Range(0, 1).Select(int (int _) => throw new RoomException(RoomError.Overloaded, "Try again later.") { Code = "overloaded" });
+
     /// <summary>Returns the error of a stream, or null after its first item. The stream then stays open.</summary>
     private static async Task<string?> TryWatchAsync(HubClient client, string id, CancellationToken cancel)
     {
@@ -148,6 +173,7 @@ public sealed class WatchLimitSpecs : IDisposable
         var room = app.Services.GetRequiredService<IRooms>().Get<WallRoom>("a");
         app.MapHub<WallHub>("/wall");
         app.MapGet("/events", (CancellationToken cancel) => TypedResults.ServerSentEvents(room.WatchAsync<string>(null, cancel)));
+        app.MapGet("/overloaded", () => TypedResults.ServerSentEvents(OverloadedWatch()));
         app.MapGet("/array", (CancellationToken cancel) => room.WatchAsync<string>(null, cancel));
         app.MapGet("/flood", (CancellationToken cancel) => TypedResults.ServerSentEvents(
             room.WatchAsync<string>(null, cancel).SelectMany(_ => Enumerable.Repeat(new string('x', 100_000), 100_000))));

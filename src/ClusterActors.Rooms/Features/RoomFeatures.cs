@@ -22,7 +22,7 @@ internal sealed class RoomFeatures : IDisposable
         Context = context;
         Memory = new MemoryGuard(context);
         Subscriptions = new LocalSubscriptions(context);
-        Feeds = new RoomFeeds(context);
+        Feeds = new RoomFeeds(context, Memory.Watches);
         Projections = new RoomProjections(context);
         Segments = new SegmentStore(context);
         Jobs = new JobRunner(context, context.Services.GetServices<JobClass>(), (type, id, attempt) => new RoomRef(this, type, id) { Attempt = attempt });

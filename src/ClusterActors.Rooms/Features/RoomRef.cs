@@ -101,6 +101,13 @@ internal sealed class RoomRef : IRoomRef
 
     public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(Context, Key, cancellation);
 
+    /// <summary>Like <see cref="ExistsAsync"/>, as a part of a watch's start. A client can order any number of those at once.</summary>
+    public async Task<bool> ExistsForWatchAsync(CancellationToken cancellation)
+    {
+        using var admission = await _features.Feeds.AdmitAsync(Key, cancellation).ConfigureAwait(false);
+        return await ExistsAsync(cancellation).ConfigureAwait(false);
+    }
+
     public Task SubscribeAsync(IClient client) =>
         SubscribeAsync(client, client?.State is IUserOfClient hub ? hub.UserIdentifier : client?.Admission.User);
 

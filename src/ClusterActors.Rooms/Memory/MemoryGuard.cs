@@ -13,9 +13,9 @@ namespace ClusterActors.Rooms.Memory;
 /// Between two samples, every allocated byte counts as used, so a burst cannot outrun the guard. A start that has waited for half of
 /// <c>CallTimeout</c> is refused too. A container's memory includes native memory, but not cached files. With cgroup v2, it includes socket
 /// buffers and kernel memory. A container that cannot see its parent counts only its own memory, and learns the parent's limit only with
-/// cgroup v1.
+/// cgroup v1. <see cref="WatchGuard"/> admits the watches, from the same samples.
 /// </remarks>
-internal sealed class MemoryGuard(RoomContext context) : IDisposable
+internal sealed class MemoryGuard : IDisposable
 {
     /// <summary>The memory that is set aside for one room while it starts.</summary>
     public sealed class Admission(MemoryGuard guard) : IDisposable
@@ -49,9 +49,8 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     private static readonly TimeSpan ShortInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MinIdleTime = TimeSpan.FromMilliseconds(250);
 
+    private readonly RoomContext _context;
     private readonly Lock _lock = new();
-
-    // The callers limit how many there are.
     private readonly Queue<Waiter> _waiters = new();
     private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile MemoryPressure _pressure = MemoryPressure.None;
@@ -63,6 +62,14 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     // The value of IProcessMemory.Allocated at which the spare memory of the last sample may be used up.
     private long _spareUntil = Unlimited;
     private long _setAside;
+
+    public MemoryGuard(RoomContext context)
+    {
+        _context = context;
+        Watches = new WatchGuard(context, () => Spare, () => _wake.TrySetResult());
+    }
+
+    public WatchGuard Watches { get; }
 
     /// <inheritdoc cref="MemoryPressure.IsExhausted"/>
     public bool IsExhausted => _pressure.IsExhausted;
@@ -107,7 +114,9 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
                 return new((Admission?)null);
             if (_waiters.Count == 0 && CanAdmit)
                 return new(Admit());
-            var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), context.Clock.Uptime);
+            if (MemoryPressure.HasTooManyWaiters(_waiters.Count, Spare, _use))
+                return new((Admission?)null);
+            var waiter = new Waiter(new(TaskCreationOptions.RunContinuationsAsynchronously), _context.Clock.Uptime);
             _waiters.Enqueue(waiter);
             _wake.TrySetResult();
             return new(waiter.Result.Task);
@@ -135,7 +144,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
             var woken = (_wake = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
             // While memory is short, each call would ask for another sample.
-            var next = TryKeepSpare(memory) ? context.Clock.WaitAsync(woken, Interval) : context.Clock.DelayAsync(ShortInterval);
+            var next = TryKeepSpare(memory) ? _context.Clock.WaitAsync(woken, Interval) : _context.Clock.DelayAsync(ShortInterval);
             await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         }
 
@@ -146,15 +155,24 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
             Volatile.Write(ref _spareUntil, Unlimited);
             AdmitWaiters();
         }
+
+        Watches.Update(MemoryPressure.None, default);
     }
 
-    /// <summary>Takes a sample, and frees memory if that is due. Returns whether a room can start.</summary>
+    /// <summary>Takes a sample, and frees memory if that is due. Returns whether a room can start, and no watch is waiting.</summary>
     private bool TryKeepSpare(IProcessMemory memory)
     {
         try
         {
             var use = Sample(memory);
-            return !MemoryPressure.IsShort(_pressure.ShouldCollect(use, context.Clock.Uptime) ? Collect(memory) : use);
+            Watches.Update(_pressure, use);
+            if (_pressure.ShouldCollect(use, _context.Clock.Uptime, Watches.HasWaiters))
+            {
+                use = Collect(memory);
+                Watches.Update(_pressure, use);
+            }
+
+            return !MemoryPressure.IsShort(use) && !Watches.HasWaiters;
         }
         catch (OutOfMemoryException)
         {
@@ -167,7 +185,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     {
         var allocated = memory.Allocated;
         var use = memory.Read();
-        var now = context.Clock.Uptime;
+        var now = _context.Clock.Uptime;
         Change(_pressure.AfterSample(use), use);
         lock (_lock)
         {
@@ -177,7 +195,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
             AdmitWaiters();
 
             // A refusal is better for the caller than its timeout. With plenty of memory, a waiter is only behind loads from a slow store.
-            var timeout = (long)context.Options.CurrentCallTimeout.TotalMilliseconds / (MemoryPressure.NeedsRelief(use) ? 2 : 1);
+            var timeout = (long)_context.Options.CurrentCallTimeout.TotalMilliseconds / (MemoryPressure.NeedsRelief(use) ? 2 : 1);
             while (_waiters.TryPeek(out var waiter) && (IsExhausted || now - waiter.Since > timeout))
                 _waiters.Dequeue().Result.SetResult(null);
         }
@@ -187,15 +205,15 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
 
     private MemoryUse Collect(IProcessMemory memory)
     {
-        var started = context.Clock.Uptime;
+        var started = _context.Clock.Uptime;
         memory.Collect();
-        var now = context.Clock.Uptime;
+        var now = _context.Clock.Uptime;
         var use = Sample(memory);
         var idle = MemoryPressure.NeedsRelief(use) && _stopping.IsCompleted ? LongestIdle() : [];
         if (idle.Length > 0)
         {
-            context.Monitor.StopsIdleRooms(use);
-            _stopping = SubscribedRooms.StopAsync(context, idle, new StopIfIdle(MinIdleTime, IsEviction: true));
+            _context.Monitor.StopsIdleRooms(use);
+            _stopping = SubscribedRooms.StopAsync(_context, idle, new StopIfIdle(MinIdleTime, IsEviction: true));
         }
 
         Change(_pressure.AfterCollection(use, now, now - started, stopsRooms: idle.Length > 0), use);
@@ -205,7 +223,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     /// <summary>Returns the half of the rooms without work that were used longest ago, except for those that were used a moment ago.</summary>
     private IdleRoom[] LongestIdle()
     {
-        var rooms = SubscribedRooms.IdleFor(context, TimeSpan.Zero).ToList();
+        var rooms = SubscribedRooms.IdleFor(_context, TimeSpan.Zero).ToList();
         var count = Math.Min((rooms.Count + 1) / 2, MaxStopsAtOnce);
         return [.. rooms.Where(room => room.Live.IdleFor >= MinIdleTime).OrderByDescending(room => room.Live.IdleFor).Take(count)];
     }
@@ -213,7 +231,7 @@ internal sealed class MemoryGuard(RoomContext context) : IDisposable
     private void Change(MemoryPressure next, MemoryUse use)
     {
         if (next.IsExhausted != IsExhausted)
-            context.Monitor.MemoryChanged(next.IsExhausted, use);
+            _context.Monitor.MemoryChanged(next.IsExhausted, use);
         _pressure = next;
     }
 

@@ -11,6 +11,12 @@ internal sealed record MemoryPressure
     /// <summary>The memory that a loaded room may need until its first call is saved.</summary>
     public const long FirstCallBytes = 1 << 20;
 
+    /// <summary>The memory that a watch may need while it starts: its feed, and a large view or the first entries of a history.</summary>
+    public const long WatchBytes = 256 << 10;
+
+    // About what a room or a watch holds while it waits for its admission.
+    private const long WaiterBytes = 8 << 10;
+
     // Time enough for the rooms that were in use to become idle and stop.
     private const int ExhaustedAfterCollections = 4;
     private const long ExhaustedAfter = 3000;
@@ -28,6 +34,13 @@ internal sealed record MemoryPressure
     /// <summary>Whether no room has been able to start since a collection.</summary>
     public bool StaysShort => ShortCollections > 0;
 
+    /// <summary>Whether no watch has been able to start since a collection.</summary>
+    public bool IsFull => FullSince is not null;
+
+    private long? FullSince { get; init; }
+
+    private bool StaysFull { get; init; }
+
     private int ShortCollections { get; init; }
 
     private long ShortSince { get; init; }
@@ -37,16 +50,32 @@ internal sealed record MemoryPressure
     /// <summary>Whether no room can start.</summary>
     public static bool IsShort(MemoryUse use) => use.Spare < StartBytes;
 
+    /// <summary>Whether no watch can start.</summary>
+    public static bool IsShortForWatches(MemoryUse use) => !HasSpareForWatches(1, use.Spare, use);
+
+    /// <summary>Whether a number of watches can start, and still leave the starts of rooms a quarter as much as the reserve.</summary>
+    public static bool HasSpareForWatches(int count, long spare, MemoryUse use) => spare - (use.Reserve / 4) >= count * WatchBytes;
+
+    /// <summary>Whether no further room or watch may wait. When little is spare, the waiters of each kind may take a quarter of the reserve.</summary>
+    public static bool HasTooManyWaiters(int count, long spare, MemoryUse use) => spare < use.Reserve && count * WaiterBytes >= use.Reserve / 4;
+
     /// <summary>Whether half of the reserve is in use, so that running rooms must not grow either.</summary>
     public static bool IsCritical(MemoryUse use) => use.Spare < -use.Reserve / 2;
 
     /// <summary>Whether idle rooms must stop, because memory would soon be short again after a collection.</summary>
     public static bool NeedsRelief(MemoryUse collected) => collected.Spare < collected.Reserve;
 
-    public bool ShouldCollect(MemoryUse use, long now) => IsShort(use) && now >= NextCollection;
+    /// <summary>Whether a watch is refused without waiting. Once a collection is allowed, it waits for that, because other watches may have ended.</summary>
+    public bool RefusesWatches(long now) => StaysFull && now < NextCollection;
 
-    public MemoryPressure AfterSample(MemoryUse use) =>
-        IsShort(use) || ShortCollections == 0 ? this : this with { IsExhausted = false, ShortCollections = 0 };
+    public bool ShouldCollect(MemoryUse use, long now, bool watchesWait = false) =>
+        (IsShort(use) || (watchesWait && IsShortForWatches(use))) && now >= NextCollection;
+
+    public MemoryPressure AfterSample(MemoryUse use)
+    {
+        var next = IsShort(use) || ShortCollections == 0 ? this : this with { IsExhausted = false, ShortCollections = 0 };
+        return IsShortForWatches(use) || !IsFull ? next : next with { FullSince = null, StaysFull = false };
+    }
 
     /// <param name="use">The memory after the collection.</param>
     /// <param name="now">When the collection has ended.</param>
@@ -57,13 +86,17 @@ internal sealed record MemoryPressure
         var collections = IsShort(use) ? ShortCollections + 1 : 0;
         var since = ShortCollections == 0 ? now : ShortSince;
         var isExhausted = collections >= ExhaustedAfterCollections && now - since >= ExhaustedAfter;
+        var fullSince = IsShortForWatches(use) ? FullSince ?? now : (long?)null;
+        var staysFull = now - fullSince >= ExhaustedAfter;
         var pause = duration * (stopsRooms || !NeedsRelief(use) ? UsefulPauseFactor : FutilePauseFactor);
         return new MemoryPressure
         {
             IsExhausted = isExhausted,
             ShortCollections = collections,
             ShortSince = since,
-            NextCollection = now + (isExhausted ? Math.Max(pause, MinExhaustedPause) : pause),
+            FullSince = fullSince,
+            StaysFull = staysFull,
+            NextCollection = now + (isExhausted || staysFull ? Math.Max(pause, MinExhaustedPause) : pause),
         };
     }
 }

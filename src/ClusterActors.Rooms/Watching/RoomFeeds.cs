@@ -2,13 +2,16 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Lets code on this worker watch rooms on any worker. Watches wait until the node has started. Thread-safe.</summary>
-internal sealed class RoomFeeds(RoomContext context) : IDisposable
+/// <param name="context">The worker's rooms.</param>
+/// <param name="guard">Admits the watches; <see langword="null"/> to admit all.</param>
+internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) : IDisposable
 {
     /// <summary>A watcher's place in a topic.</summary>
     private sealed record Membership(IActorRef Actor, RoomKey Room, WatchedTopic Topic, Watcher Watcher) : IDisposable
@@ -23,6 +26,9 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
     /// <summary>The number of this worker's watchers of each room that has any.</summary>
     public IReadOnlyDictionary<RoomKey, int> Watchers => _watchers;
 
+    /// <summary>How many rooms this worker watches at most. Each has a call in flight, and other calls need the remaining slots.</summary>
+    public int MaxRooms { get; set; } = 100_000;
+
     public static RoomException Stopped() => new(RoomError.Unavailable, "The watch has ended, because this node has stopped.");
 
     public static RoomException NotFound(RoomKey room) => new(RoomError.Refused, $"The room {room} does not exist.") { Code = "not-found" };
@@ -32,6 +38,30 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
         // A test's actor system may lack the dispatcher.
         var props = RoomFeedsActor.Props(context, this);
         _actor.TrySetResult(system.ActorOf(system.Dispatchers.HasDispatcher(SleepingDispatcher.Name) ? props.WithDispatcher(SleepingDispatcher.Name) : props));
+    }
+
+    /// <summary>Logs why a new watch is refused, and returns the exception for it. A client may see that, so it has no details.</summary>
+    public RoomException Overloaded(RoomKey room, string problem)
+    {
+        context.MonitorOrNull?.Failed(context.Types.Find(room.Type)!, room.Id, "admit", problem);
+        return new RoomException(RoomError.Overloaded, "The server cannot take another watch now. Try again later.") { Code = ClientRefusal.OverloadedCode };
+    }
+
+    /// <summary>Waits until there is memory for the start of a watch, which stays set aside until the result is disposed of.</summary>
+    /// <exception cref="RoomException">The watch is refused.</exception>
+    public async ValueTask<IWatchAdmission?> AdmitAsync(RoomKey room, CancellationToken cancellation)
+    {
+        if (guard?.Enter() is not { } admission)
+            return null;
+        try
+        {
+            return await admission.IsGranted.WaitAsync(cancellation).ConfigureAwait(false) ? admission : throw Overloaded(room, admission.Problem);
+        }
+        catch
+        {
+            admission.Dispose();
+            throw;
+        }
     }
 
     public void Count(RoomKey room, int watchers)
@@ -95,6 +125,7 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
     {
         using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock, watcher) : null;
         using var onCancel = cancellation.UnsafeRegister(static watcher => ((Watcher)watcher!).Interrupt(), watcher);
+        using var admission = await AdmitAsync(room, cancellation).ConfigureAwait(false);
 
         // The room ends the watches of its view when it is deleted, so those that remain save a read.
         if (context.Types.Find(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)
@@ -122,8 +153,12 @@ internal sealed class RoomFeeds(RoomContext context) : IDisposable
                 throw version.Value.ToException();
             if (version.Number > 0 && (granted is null || granted.Generation == version.Generation))
             {
+                if (seen is null && admission is { IsLost: true })
+                    throw Overloaded(room, admission.Problem);
                 if (!version.Value.IsSameAs(seen?.Value))
                     yield return toItem(seen, version);
+                if (seen is null)
+                    admission?.Dispose();
                 seen = version;
             }
 

@@ -21,6 +21,9 @@ internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : Unt
     {
         switch (message)
         {
+            case Join join when _byRoom.Count >= feeds.MaxRooms && !_byRoom.ContainsKey(join.Room):
+                join.Joined.SetException(feeds.Overloaded(join.Room, $"New watches are refused, because {_byRoom.Count} rooms are watched. Add instances."));
+                break;
             case Join join:
                 if (!_byRoom.TryGetValue(join.Room, out var joined))
                     _byRoom[join.Room] = joined = new RoomFeed(context, join.Room, Self);

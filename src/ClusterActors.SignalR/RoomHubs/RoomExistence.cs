@@ -22,7 +22,10 @@ internal static class RoomExistence
     /// <summary>Throws the refusal for a room that must exist and does not.</summary>
     public static async ValueTask RequireAsync(this OfferedRoom offered, IRoomRef room, RoomAccess access, CancellationToken cancellation)
     {
-        if (offered.Ids == RoomIds.Existing && !await room.ExistsAsync(cancellation).ConfigureAwait(false))
+        if (offered.Ids != RoomIds.Existing)
+            return;
+        var exists = access == RoomAccess.Read && room is RoomRef own ? own.ExistsForWatchAsync(cancellation) : room.ExistsAsync(cancellation);
+        if (!await exists.ConfigureAwait(false))
             throw ExistingRooms.Missing(offered.Class.Type.IsAssignableTo(typeof(IRoomAccess)), access);
     }
 }

@@ -139,6 +139,66 @@ public sealed class MemoryPressureSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public async Task A_worker_that_is_full_refuses_new_watches_and_still_starts_rooms_and_serves_the_old_watches()
+    {
+        await using var old = _rooms.Room.WatchAsync<Tally>().Read();
+        await old.NextAsync();
+
+        // 20 MiB are spare, and watches must leave 25.
+        _memory.Allocate(470);
+
+        var view = await Assert.ThrowsAsync<RoomException>(async () => await _rooms.Room.WatchAsync<Tally>().FirstAsync());
+        var history = await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.WatchHistoryAsync<long>().FirstAsync().AsTask().WaitAsync(Eventually.Limit));
+        var lookup = await Assert.ThrowsAsync<RoomException>(() => _rooms.Runtime.Features.Get(typeof(ScriptRoom), "a").ExistsForWatchAsync(default));
+        Assert.All([view, history, lookup], refusal => Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code)));
+        Assert.Equal(["admit", "admit", "admit"], _rooms.Failures);
+        Assert.Equal((1, 1), (await _rooms["new"].CallAsync(new Increment()), await _rooms.Room.CallAsync(new Increment())));
+        Assert.Equal(1, (await old.NextAsync()).Count);
+
+        (_memory.GarbageMiB, _memory.OtherMiB) = (480, 0);
+
+        await Eventually.HoldsAsync(
+            async () => await Record.ExceptionAsync(async () => await _rooms.Room.WatchAsync<Tally>().FirstAsync()) is null, () => "a watch starts");
+    }
+
+    [Fact]
+    public async Task A_watch_of_a_further_room_is_refused_while_the_polls_would_leave_too_few_slots_for_calls()
+    {
+        _rooms.Runtime.Feeds.MaxRooms = 1;
+        await using var first = _rooms.Room.WatchAsync<Tally>().Read();
+        await first.NextAsync();
+
+        var refusal = await Assert.ThrowsAsync<RoomException>(async () => await _rooms["other"].WatchAsync<Tally>().FirstAsync());
+
+        Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code));
+        Assert.Equal(0, (await _rooms.Room.WatchAsync<Tally>("ann").FirstAsync()).Count);
+    }
+
+    [Fact]
+    public async Task A_watch_waits_for_the_garbage_to_be_collected()
+    {
+        _memory.GarbageMiB = 480;
+        await SampledAsync();
+
+        Assert.Equal(0, (await _rooms.Room.WatchAsync<Tally>().FirstAsync()).Count);
+
+        Assert.Equal(1, _memory.Collections);
+    }
+
+    [Fact]
+    public async Task A_room_is_refused_at_once_if_little_is_spare_and_the_waiting_ones_have_their_share_of_the_reserve()
+    {
+        _memory.Allocate(495);
+        await SampledAsync();
+
+        // Two rooms can load, and 25 MiB are for waiters of 8 KiB.
+        var starts = Enumerable.Range(0, 4000).Select(_ => _rooms.Runtime.Memory.AdmitAsync().AsTask()).ToList();
+
+        Assert.Equal(2 + 3200, starts.FindIndex(start => start is { IsCompletedSuccessfully: true, Result: null }));
+    }
+
+    [Fact]
     public void One_stall_or_a_few_quick_collections_do_not_exhaust_the_memory()
     {
         Assert.False(After(0, 60_000).IsExhausted);
@@ -161,6 +221,9 @@ public sealed class MemoryPressureSpecs : IAsyncLifetime
     }
 
     private static MemoryUse Use(long mebibytes) => new(mebibytes * MiB, 600 * MiB, "container");
+
+    private Task SampledAsync() =>
+        Eventually.HoldsAsync(() => _rooms.Runtime.Memory.Problem.Contains(_memory.Read().ToString(), StringComparison.Ordinal), "the guard has a sample");
 
     private async Task IncrementAsync(int rooms, int expected)
     {
