@@ -143,8 +143,8 @@ public interface IRoomRef
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
     /// <remarks>
     /// It leaves out erased entries, those of another class, and those that cannot be read, which it logs. It ends with a
-    /// <see cref="RoomException"/> of the code <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted. Before its first item, it can also end with
-    /// <see cref="RoomError.Overloaded"/> if this instance is short of memory.
+    /// <see cref="RoomException"/> of the code <c>trimmed</c> if the entry after the reader's last one was trimmed, or the room was deleted.
+    /// Before its first item, it can also end with <see cref="RoomError.Overloaded"/> if this instance is short of memory.
     /// <para>
     /// A watch that has no entry yet is never refused for trimming. Right after an append, a watch of the newest entries can begin a few entries
     /// early.

@@ -60,7 +60,7 @@ public abstract class Room
     protected IReadOnlyList<Subscriber> Subscribers => Turn.Subscribers;
 
     /// <summary>The services of a scope that ends with the current call, alarm, timer or start. Get a <c>DbContext</c> from here.</summary>
-    /// <remarks>The constructor's services live as long as the room's object, so they keep the changes of a call that has failed.</remarks>
+    /// <remarks>The constructor's services live as long as the room's object, so it cannot take a scoped one.</remarks>
     protected IServiceProvider CallServices => Turn.Services;
 
     private protected IRoomTurn Turn => IRoomTurn.Running.Value is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
@@ -255,7 +255,7 @@ public abstract class Room
 /// <summary>
 /// One live object per id in the whole fleet, with durable state. Give your class a <see cref="RoomAttribute"/> and a public
 /// method <c>Handle</c> or <c>HandleAsync</c> for each call, and register it with <c>services.AddRoom</c>. Its constructor can take
-/// any service; get one that must not outlive a call from <see cref="Room.CallServices"/>. If it is disposable, it is disposed when the room stops.
+/// any service that is not scoped; get a scoped one from <see cref="Room.CallServices"/>. If it is disposable, it is disposed when the room stops.
 /// </summary>
 /// <typeparam name="TState">The saved state. It is stored as JSON. Prefer an immutable record.</typeparam>
 public abstract class Room<TState> : Room
@@ -280,7 +280,7 @@ public abstract class Room<TState> : Room
     /// If the call throws, the room returns to the state that it had before.
     /// </summary>
     /// <remarks>
-    /// Call it after a change in place too. If you forget that, <c>TestRoom</c> throws, and the environment Development logs a warning. Keep
+    /// A change in place is saved without it. To notice one, the room serializes a mutable state after each call, alarm and timer. Keep
     /// values that you do not want to save in fields of the room.
     /// </remarks>
     protected void Save(TState state)
