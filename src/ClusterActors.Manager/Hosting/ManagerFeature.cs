@@ -54,6 +54,11 @@ internal sealed class ManagerFeature : INodeFeature
     private static void Start(NodeContext node, LeadershipGate gate, IActorRef gateway)
     {
         var settings = ToManager(node.Settings) with { IsOnDatabase = node.Find<ILeaseDatabase>() is not null };
+        if (node.Settings is { ClustersSwitch: true, RunsManager: true } && !settings.IsOnDatabase)
+        {
+            var roster = new RosterFile(node.Settings.DataDirectory, node.Settings.Node);
+            settings = settings with { RosterFile = roster, Remembered = roster.Load(node.System.Log) };
+        }
 
         // A worker also becomes a manager when leadership is handed over to it, which it can be only after the gateway listens.
         var manager = node.Add(new ManagerOnDemand(() => node.System.StartVital(

@@ -154,6 +154,7 @@ internal static class ManagerReplies
             Voters = view.Holder.Voters,
             HasDataView = view.HasDataView,
             Events = view.Events,
+            Missing = view.Missing,
         };
 
     private static bool Asked(Message request) => request is AllocateRequest { Explain: true };

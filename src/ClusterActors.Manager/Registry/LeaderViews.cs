@@ -124,6 +124,7 @@ internal static class FleetViews
     {
         OutstandingLeases = server.Leases.Count,
         Member = server.Membership.State,
+        Left = server.Judge(settings, now) == Eligibility.Gone ? server.Presence == Presence.Left : null,
         Notes = [.. ServerNotes.Of(server, settings, now, gate)],
     };
 }

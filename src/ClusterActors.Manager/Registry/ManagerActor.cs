@@ -19,9 +19,9 @@ namespace ClusterActors.Manager.Registry;
 /// make the decisions; this actor applies and logs them.
 /// </summary>
 /// <remarks>
-/// It has a single behaviour, and a <see cref="ViewRelayActor"/> for each view that needs the leader. A decision that throws leaves
-/// the state unchanged, so the supervisor can resume the actor and lose only that message. A restart empties the registry and forgets
-/// all leases. Allocation is then refused until the servers report again, within one report interval.
+/// It has a single behaviour, a <see cref="ViewRelayActor"/> for each view that needs the leader, and a <see cref="RosterWriterActor"/> while
+/// it saves its roster. A decision that throws leaves the state unchanged, so the supervisor can resume the actor and lose only that message.
+/// A restart empties the registry and forgets all leases. Allocation is then refused until the servers report again, within one report interval.
 /// </remarks>
 internal sealed class ManagerActor : PartActor
 {
@@ -45,6 +45,7 @@ internal sealed class ManagerActor : PartActor
 
     private const string TickKey = "tick";
     private const string CommandKey = "command";
+    private const string RosterWriter = "roster";
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(1);
 
     private readonly LogThrottle _throttle = LogThrottle.Of(Context.System);
@@ -56,6 +57,8 @@ internal sealed class ManagerActor : PartActor
     private readonly CommandRouter _router;
     private readonly IActorRef _gateway;
     private ManagerState _state;
+    private Roster _roster;
+    private ImmutableArray<NamedServer> _savedRoster = [];
     private SlowRebalance _rebalance = new(TimeSpan.Zero);
 
     public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority, IActorRef gateway)
@@ -67,6 +70,7 @@ internal sealed class ManagerActor : PartActor
         _random = random;
         _startedAt = time.GetTimestamp();
         _state = new ManagerState { Settings = settings };
+        _roster = new Roster(settings.Remembered);
         _figures.Publish(_state);
     }
 
@@ -134,6 +138,7 @@ internal sealed class ManagerActor : PartActor
                 Advance(CommandCompletion.Expire(_state, Now));
                 if (_state.Settings.RebalancesSlowly)
                     Rebalance();
+                UpdateRoster();
                 break;
             default:
                 Unhandled(message);
@@ -208,6 +213,18 @@ internal sealed class ManagerActor : PartActor
             Advance(CommandDispatch.Enqueue(_state, new Command(command, _state.Settings.Node), _router.NextTicket(), Now, Lease.NewToken));
     }
 
+    private void UpdateRoster()
+    {
+        _roster = _roster.At(_state, Now);
+        if (_state.Settings.RosterFile is not { } file || !Context.Child(RosterWriter).IsNobody())
+            return;
+        var workers = Roster.Of(_state, LiveWorkers.Addresses(_gate));
+        if (workers.SequenceEqual(_savedRoster))
+            return;
+        _savedRoster = workers;
+        Context.ActorOf(RosterWriterActor.Props(file, workers), RosterWriter);
+    }
+
     private void Close(LinkClosed closed)
     {
         _router.Forget(closed.Link);
@@ -228,7 +245,12 @@ internal sealed class ManagerActor : PartActor
 
     private void Answer(ViewFleet request)
     {
-        var own = WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with { Events = _state.Events.Newest(request.Events), HasDataView = true };
+        var own = WithOwnProgram(FleetViews.Of(_state, Now, _gate)) with
+        {
+            Events = _state.Events.Newest(request.Events),
+            HasDataView = true,
+            Missing = _roster.At(_state, Now).Missing,
+        };
         if (Log.IsDebugEnabled)
             Log.Debug("Sending a view of the fleet: {Count} workers, leader {Leader}", own.Servers.Length, own.Authority ?? "none");
         if (PartialRegistry.NeedsLeader(_gate))

@@ -99,6 +99,9 @@ public static class ManagerQueries
 
         /// <summary>Whether this node also serves action 75.</summary>
         internal bool HasDataView { get; init; }
+
+        /// <summary>The workers of this manager's previous run that have not reported since.</summary>
+        internal ImmutableArray<NamedServer> Missing { get; init; } = [];
     }
 
     /// <summary>A manager's view of leadership.</summary>

@@ -155,6 +155,12 @@ public sealed record ManagerSettings
     /// <summary>Whether the fleet runs on PostgreSQL, so that its nodes hold no data.</summary>
     internal bool IsOnDatabase { get; init; }
 
+    /// <summary>Stores the <see cref="Roster"/>; null if this manager remembers no workers over a restart.</summary>
+    internal RosterFile? RosterFile { get; init; }
+
+    /// <summary>The content of that file at the start.</summary>
+    internal ImmutableArray<NamedServer> Remembered { get; init; } = [];
+
     /// <summary>The longest silence at which a server of that kind is not yet late.</summary>
     /// <param name="kind">The kind of server.</param>
     public TimeSpan LateAfter(PeerKind kind) =>

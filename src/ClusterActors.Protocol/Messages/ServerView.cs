@@ -33,6 +33,12 @@ public sealed record ServerView(
     public MemberState? Member { get; init; }
 
     /// <summary>
+    /// Member <c>left</c> (extension): whether a server that is gone has shut down gracefully. <see langword="null"/> in other states,
+    /// and if the manager does not report it.
+    /// </summary>
+    public bool? Left { get; init; }
+
+    /// <summary>
     /// Member <c>notes</c> (extension): at most <see cref="MaxNotes"/> warnings for operators. Each consists of a short
     /// label, a colon
     /// and a sentence.

@@ -21,6 +21,8 @@ internal static class ServerViewJson
         json.WriteIfAny("outstandingLeases"u8, view.OutstandingLeases);
         if (view.Member is { } member)
             json.WriteString("member"u8, WireNames.Of(member));
+        if (view.Left is { } left)
+            json.WriteBoolean("left"u8, left);
         if (view.Notes.Count > 0)
             json.WriteTexts("notes"u8, view.Notes.Take(ServerView.MaxNotes));
 
@@ -43,6 +45,7 @@ internal static class ServerViewJson
         {
             OutstandingLeases = (int?)members.OptionalInteger("outstandingLeases", int.MaxValue),
             Member = members.Member("member"),
+            Left = members.FlagIfAny("left"),
             Notes = members.Texts("notes", ServerView.MaxNotes),
         };
 

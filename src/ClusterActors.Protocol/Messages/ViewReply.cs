@@ -34,6 +34,9 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
     /// <summary>Whether the manager knows action 75. Parameter <c>dataView</c> (extension), 1 or absent.</summary>
     public bool HasDataView { get; init; }
 
+    /// <summary>The workers of the manager's previous run that have not reported since. Parameter <c>missing</c> (extension), a JSON array.</summary>
+    internal IReadOnlyList<NamedServer> Missing { get; init; } = [];
+
     /// <summary>Converts this value to a reply.</summary>
     /// <param name="seq">The request id.</param>
     public Reply ToReply(string? seq = null) =>
@@ -69,6 +72,8 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
             values.Add(new("voters", JsonArrays.Write(Voters, VoterViewJson.Write)));
         if (Events.Count > 0)
             values.Add(new("events", JsonArrays.Write(Events, FleetEventJson.Write)));
+        if (Missing.Count > 0)
+            values.Add(new("missing", JsonArrays.Write(Missing, NamedServer.Write)));
         return values;
     }
 
@@ -83,6 +88,7 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
         IReadOnlyList<ServerView> nodes = [];
         IReadOnlyList<VoterView> voters = [];
         IReadOnlyList<FleetEvent> events = [];
+        IReadOnlyList<NamedServer> missing = [];
         var values = new ReplyReader(reply);
         var (count, epoch) = (values.Whole("count", 0, int.MaxValue), values.Whole("epoch", 0, long.MaxValue));
         var (manager, json) = (values.Text("manager"), values.Text("nodes"));
@@ -94,6 +100,8 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
             reason = JsonArrays.TryRead("voters", ballots, VoterViewJson.Read, out voters, VoterView.MaxVoters);
         if (reason is null && reply.Find("events") is { } happened)
             reason = JsonArrays.TryRead("events", happened, FleetEventJson.Read, out events, FleetEvent.MaxEvents);
+        if (reason is null && reply.Find("missing") is { } absent)
+            reason = JsonArrays.TryRead("missing", absent, NamedServer.Read, out missing);
         if (reason is null)
         {
             view = new ViewReply((int)count, reply.Find("authority"), epoch, manager, nodes)
@@ -104,11 +112,24 @@ public sealed record ViewReply(int Count, string? Authority, long Epoch, string 
                 HasDataView = reply.Find("dataView") == "1",
                 Voters = voters,
                 Events = events,
+                Missing = missing,
             };
         }
 
         return reason is null;
     }
+}
+
+/// <summary>A node id with the host:port of its cluster port: an element of <c>missing</c> (PROTOCOL.md section 4.3).</summary>
+internal sealed record NamedServer(string Node, string Address)
+{
+    public static void Write(Utf8JsonWriter json, NamedServer server)
+    {
+        json.WriteString("node"u8, server.Node);
+        json.WriteString("address"u8, server.Address);
+    }
+
+    public static NamedServer Read(JsonObjectReader members) => new(members.Name("node"), members.Address("address"));
 }
 
 /// <summary>Action 9: requests a manager's list of servers (PROTOCOL.md section 4). The reply is <see cref="ViewReply"/>.</summary>
