@@ -80,7 +80,7 @@ internal sealed record PortTable
             return new(FailureCode.OutOfRange, $"port {port} is not an open client port of this server; {(open.IsEmpty ? "none is open" : $"open: {Text}")}");
         return open.Length > 1 || serverDrains
             ? null
-            : new(FailureCode.OutOfRange, $"port {port} is the last client port; drain the server (action 10), then it can be closed");
+            : new(FailureCode.OutOfRange, $"port {port} is the last client port; drain the server first, or open another port");
     }
 
     private int Count => Entries.Count(entry => entry.Stage is PortStage.Opening or PortStage.Open);

@@ -89,7 +89,7 @@ public sealed class PortTableSpecs : IAsyncLifetime
     {
         Assert.Null(Open(7001, 7002).ValidateClose(7001, 86_400, false));
         Assert.Equal(
-            "out-of-range: port 7001 is the last client port; drain the server (action 10), then it can be closed",
+            "out-of-range: port 7001 is the last client port; drain the server first, or open another port",
             Why(Open(7001).ValidateClose(7001, null, false)));
         Assert.Null(Open(7001).ValidateClose(7001, 0, true));
         Assert.Equal("out-of-range: port 7001 is not an open client port of this server; none is open", Why(PortTable.Empty.ValidateClose(7001, null, true)));

@@ -29,6 +29,7 @@ internal sealed class WorkerFeature : INodeFeature
 {
     private WorkerChangesFile? _file;
     private WorkerChanges _changes = WorkerChanges.None;
+    private bool _needsPort;
 
     public static int Threads(NodeSettings settings) => settings.Worker.Threads > 0
         ? settings.Worker.Threads
@@ -45,16 +46,17 @@ internal sealed class WorkerFeature : INodeFeature
                 node.Add<IProcessMemory>(new ProcessMemory(root: "/"));
                 break;
             case StartStage.Files:
+                _needsPort = node.Settings.Ports.Count > 0;
                 ApplyKeptChanges(node);
                 break;
             case StartStage.Worker:
                 var exchange = node.Handler is { } handler ? node.Add(new WorkerStart(node, handler).Start()).Exchange : null;
                 node.Get<RequestRoutes>().AddHandler((connection, port) => new ExchangeRequestHandler(exchange, connection, port.Settings.MaxMessageBytes));
                 break;
-            case StartStage.Commands when node.Settings.ClustersSwitch && node.Find<StartedWorker>() is { } worker:
+            case StartStage.Commands when node.Find<StartedWorker>() is { } worker:
                 StartCommands(node, worker);
                 break;
-            case StartStage.Join when node.FindActor<CommandActor>() is { } commands:
+            case StartStage.Join when node.Settings.ClustersSwitch && node.FindActor<CommandActor>() is { } commands:
                 StartReporter(node, commands);
                 break;
             case StartStage.Join when node.Settings is { ClustersSwitch: true, RunsWorker: false }:
@@ -115,8 +117,13 @@ internal sealed class WorkerFeature : INodeFeature
             ? null
             : new NewConnectionLimits(limits.ConnectionsPerAddress, limits.NewConnectionsPerSecond, time) { IdleProbe = new IdleConnectionProbe(loops, time) };
 
-    private static void StartReporter(NodeContext node, IActorRef commands)
+    /// <summary>A worker whose ports are all closed can accept no client. That tells it from an application, which needs no port.</summary>
+    private static ServerReport WithCapacityOfPorts(ServerReport report) => report is { Port: 0, Hosted: false } ? report with { MaxClientCount = 0 } : report;
+
+    private void StartReporter(NodeContext node, IActorRef commands)
     {
+        if (_needsPort)
+            node.Get<WorkerAdditions>().Reports.Add(WithCapacityOfPorts);
         var (settings, worker) = (node.Settings, node.GetActor<WorkerActor>());
         var props = MetricsReporterActor.Props(
             new ReporterSettings(settings.Node, (int)settings.ClustersRole, settings.Report.Interval) { UrlsOf = PublicAddress.Of(settings) },
@@ -137,10 +144,17 @@ internal sealed class WorkerFeature : INodeFeature
 
     private void StartCommands(NodeContext node, StartedWorker worker)
     {
-        var mover = node.StartActor<ClientMoverActor>(
-            ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster, node.Get<BusinessHost>().Hosted!), "client-mover");
-        var rule = ResizeRule.ReaderWriters(ToLimits(node.Settings.Worker));
-        var loops = node.System.ActorOf(ReaderWriterActor.Props(node.GetActor<IoActor>(), () => node.Loops.Count, rule), "reader-writers");
+        // A standalone server gets only the commands that list and disconnect clients, from its HTTP API.
+        IActorRef? mover = null;
+        IActorRef loops = ActorRefs.Nobody;
+        if (node.Settings.ClustersSwitch)
+        {
+            mover = node.StartActor<ClientMoverActor>(
+                ClientMoverActor.Props(node.Loops, node.Get<WorkerClients>().Broadcaster, node.Get<BusinessHost>().Hosted!), "client-mover");
+            var rule = ResizeRule.ReaderWriters(ToLimits(node.Settings.Worker));
+            loops = node.System.ActorOf(ReaderWriterActor.Props(node.GetActor<IoActor>(), () => node.Loops.Count, rule), "reader-writers");
+        }
+
         var props = CommandActor.Props(
             new CommandSettings(node.Settings.Node),
             worker.Actor,

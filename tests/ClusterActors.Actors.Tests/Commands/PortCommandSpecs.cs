@@ -221,7 +221,7 @@ public sealed class PortCommandSpecs
         var port = worker.Node.BusinessPort;
         using var client = await FramePeer.OpenAsync(port);
         Assert.Equal(
-            ("out-of-range", $"port {port} is the last client port; drain the server (action 10), then it can be closed"),
+            ("out-of-range", $"port {port} is the last client port; drain the server first, or open another port"),
             await worker.RefusedAsync($"action=8&port={port}"));
 
         await worker.DoAsync("action=10&on=1");
