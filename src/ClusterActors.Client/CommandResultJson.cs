@@ -9,11 +9,11 @@ internal sealed record CommandResultJson(
     [Description("The command, as on the command line.")] string Command,
     [Description("Id of the command.")] string Seq,
     [Description("The old value: a number, a list of ports or a string.")] object? Before,
-    [Description("The new value.")] object? After,
+    [Description("The new value. For exchange: the last key that was transferred.")] object? After,
     [Description("Duration in milliseconds.")] double? Took,
     [Description("For drain: number of connected clients.")] int? Clients,
     [Description("For disconnect: number of clients that were disconnected.")] int? Closed,
-    [Description("For exchange (command line only): the reply of the other worker's handler.")] string? Content,
+    [Description("For exchange: the reply of the other worker's handler.")] string? Content,
     [Description("For exchange: number of entries that were transferred.")] int? Entries,
     [Description("For exchange: 1 if there are more entries.")] int? More,
     [Description("For exchange: the keys that have no entry.")] string[]? Missing,
@@ -26,7 +26,10 @@ internal sealed record CommandResultJson(
     public static CommandResultJson Of(CommandOutcome outcome)
     {
         var isList = outcome.Command is ServerCommand.OpenPort or ServerCommand.ClosePort;
-        return new(outcome.Node, outcome.Command.ToWords(), outcome.Seq, Parse(outcome.Before, isList), Parse(outcome.After, isList),
+
+        // A key such as 007 must stay a text, or the transfer would continue at another one.
+        object? Value(string? value) => outcome.Command is ServerCommand.SendEntries ? value : Parse(value, isList);
+        return new(outcome.Node, outcome.Command.ToWords(), outcome.Seq, Value(outcome.Before), Value(outcome.After),
             Milliseconds(outcome.Took), outcome.Clients, outcome.Closed, outcome.Answer, outcome.Entries,
             More: outcome.Entries is null ? null : outcome.HasMore ? 1 : 0, outcome.Missing?.Keys.ToArray(),
             Finishing: outcome.Finishing > 0 ? outcome.Finishing : null, Kept: outcome.IsKept ? null : 0);

@@ -16,15 +16,48 @@ internal sealed record FleetJson(
     WireArray? Voters,
     WireArray? Events,
     WireArray Nodes,
+    HealthJson Health,
     [Description("Stream only. True if events are omitted because they require a secret.")] bool? EventsHidden = null,
     [Description("With eventsHidden: the servers that shut down gracefully.")] string[]? Left = null)
 {
-    public static FleetJson Of(ViewReply view)
+    public static FleetJson Of(ViewReply view, FleetHealth health)
     {
         var reply = view.ToReply();
         return new(view.Manager, view.Authority is "" ? null : view.Authority, view.Holder, view.Epoch, view.SinceMs, view.Why, view.Count,
-            WireArray.Of(reply, "voters"), WireArray.Of(reply, "events"), WireArray.Of(reply, "nodes")!);
+            WireArray.Of(reply, "voters"), WireArray.Of(reply, "events"), WireArray.Of(reply, "nodes")!, HealthJson.Of(health));
     }
+}
+
+[Description("Whether the servers, the leader and the data are well.")]
+internal sealed record HealthJson(
+    [Description("well, warning or error: the level of the worst problem.")] string Level,
+    [Description("The most severe first.")] FleetProblemJson[] Problems,
+    [Description("Every server, also those that send no reports and are not in nodes.")] ServerHealthJson[] Servers,
+    [Description("Number of voters that can vote now.")] int? Voting)
+{
+    public static HealthJson Of(FleetHealth health) => new(
+        health.Level == Severity.Info ? "well" : WordOf(health.Level),
+        [.. health.Problems.Select(problem => new FleetProblemJson(WordOf(problem.Level), problem.Node, problem.Text))],
+        [.. health.Servers.Select(ServerHealthJson.Of)],
+        health.Voting);
+
+    private static string WordOf(Severity level) => level.ToString().ToLowerInvariant();
+}
+
+internal sealed record FleetProblemJson(
+    [Description("info, warning or error.")] string Level,
+    [Description("The server that it concerns. It is the subject of the text.")] string? Node,
+    [Description("Human-readable.")] string Text);
+
+internal sealed record ServerHealthJson(
+    [Description("Its node id, or the address of a voter whose id is unknown.")] string Node,
+    [Description("up, starting, not ready, draining, late, unreachable, gone or lost.")] string State,
+    [Description("Its cluster port, as host:port.")] string? Address,
+    [Description("True for an instance of an application, which needs no client port.")] bool? Application,
+    [Description("True for a worker that needs a client port and has none.")] bool? LacksPort)
+{
+    public static ServerHealthJson Of(FleetServer server) =>
+        new(server.Node, server.StateWord, server.Address, server.IsApplication ? true : null, server.LacksPort ? true : null);
 }
 
 internal sealed record BackupsJson(

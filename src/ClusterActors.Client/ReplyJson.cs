@@ -20,7 +20,7 @@ internal static class ReplyJson
         Encoder = JavaScriptEncoder.Create(UnicodeRanges.All),
     };
 
-    public static string Of(ViewReply view) => Serialize(FleetJson.Of(view));
+    public static string Of(ViewReply view, FleetHealth health) => Serialize(FleetJson.Of(view, health));
 
     public static string Of(ViewReply view, IReadOnlyList<OriginView> origins) => Serialize(BackupsJson.Of(view, origins));
 

@@ -14,6 +14,8 @@ internal sealed record FleetStatus(ViewReply View)
     /// <summary>Why the leader's view is missing although the manager supports it; otherwise null.</summary>
     public string? DataError { get; init; }
 
+    public FleetHealth Health => FleetHealth.Of(View, Data, DataError);
+
     /// <summary>The partitions and local stores that accept no writes.</summary>
     public IReadOnlyList<StoreView> Unserved => [.. Data?.Stores.Where(store => !store.IsServed) ?? []];
 

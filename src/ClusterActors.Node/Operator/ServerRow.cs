@@ -1,4 +1,6 @@
 using System.Globalization;
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
@@ -46,19 +48,12 @@ internal sealed record ServerRow
     public required string Age { get; init; }
 
     /// <summary>Returns the rows of a view, ordered by node id.</summary>
-    public static IReadOnlyList<ServerRow> Of(ViewReply view, bool unicode) =>
-        [.. view.Nodes.Select(server => Of(server, unicode)).Concat(WithoutReports(view)).OrderBy(row => row.Node, StringComparer.Ordinal)];
-
-    /// <summary>Returns the voters without a report: dedicated managers, and workers that have just connected.</summary>
-    private static IEnumerable<ServerRow> WithoutReports(ViewReply view)
-    {
-        var listed = view.Nodes.Select(server => server.Node).ToHashSet(StringComparer.Ordinal);
-        foreach (var voter in view.Voters)
-        {
-            if (voter.Node is { } node && listed.Add(node))
-                yield return Of(node, voter, node == view.Manager ? "manager" : MarkOf(voter.Role));
-        }
-    }
+    public static IReadOnlyList<ServerRow> Of(ViewReply view, bool unicode, DataView? data = null) =>
+    [
+        .. FleetServers.Of(view, data).Select(server => server.Reported is null
+            ? WithoutReport(server, server.Node == view.Manager ? "manager" : MarkOf(server.Voter?.Role))
+            : Of(server.Reported, server.StateWord, unicode)),
+    ];
 
     // Older managers do not report the role.
     private static string MarkOf(int? role) => role switch
@@ -68,40 +63,33 @@ internal sealed record ServerRow
         _ => "no report yet",
     };
 
-    private static ServerRow Of(string node, VoterView voter, string mark) => new()
+    /// <summary>Returns the row of a dedicated manager, of a worker that has just connected, or of one that is missing.</summary>
+    private static ServerRow WithoutReport(FleetServer server, string mark) => new()
     {
-        Node = node,
-        State = voter.Linked ? ServerState.Up : ServerState.Unreachable,
-        StateWord = voter.Linked ? "up" : "unreachable",
-        StateText = voter.Linked ? $"up ({mark})" : "unreachable",
-        Address = voter.Address,
+        Node = server.Node,
+        State = server.State,
+        StateWord = server.StateWord,
+        StateText = server.IsLost ? server.StateWord : $"{server.StateWord} ({mark})",
+        Address = server.Address ?? HumanUnits.Unknown,
         Clients = HumanUnits.Unknown,
         Bar = "",
-        Cpu = HumanUnits.Percents(voter.CpuUsage, voter.ProcessCpuUsage),
-        Memory = HumanUnits.BytesOf(voter.MemoryUsed, voter.MemoryTotal),
-        ProcessMemory = HumanUnits.Bytes(voter.ProcessMemory),
+        Cpu = HumanUnits.Percents(server.Voter?.CpuUsage, server.Voter?.ProcessCpuUsage),
+        Memory = HumanUnits.BytesOf(server.Voter?.MemoryUsed, server.Voter?.MemoryTotal),
+        ProcessMemory = HumanUnits.Bytes(server.Voter?.ProcessMemory),
         Threads = HumanUnits.Unknown,
         Queue = HumanUnits.Unknown,
         Age = HumanUnits.Unknown,
     };
 
-    /// <summary>Names the state of a server for an operator.</summary>
-    public static string WordOf(ServerView server) => server switch
-    {
-        { State: ServerState.Draining, Report.Starting: true } => "starting",
-        { State: ServerState.Draining, Report.NotReady: true } => "not ready",
-        _ => server.State.ToString().ToLowerInvariant(),
-    };
-
-    private static ServerRow Of(ServerView server, bool unicode)
+    private static ServerRow Of(ServerView server, string word, bool unicode)
     {
         var report = server.Report;
         return new ServerRow
         {
             Node = server.Node,
             State = server.State,
-            StateWord = WordOf(server),
-            StateText = WordOf(server) + MarkOf(server),
+            StateWord = word,
+            StateText = word + MarkOf(server),
             Address = AddressOf(server),
             Clients = $"{HumanUnits.Count(report.ClientCount)}/{HumanUnits.Count(report.MaxClientCount)}",
             Bar = Operator.Bar.Of(report.ClientCount, report.MaxClientCount, unicode),
@@ -178,9 +166,6 @@ internal sealed record ServerRow
 /// </summary>
 internal sealed record VoterRow(string Node, string Address, string Link, string Promised, string Notes, bool IsHealthy)
 {
-    // Voters send their state once a second.
-    private const long StaleAfterMs = 3000;
-
     /// <summary>Returns the voters in the order in which they stand for election.</summary>
     public static IReadOnlyList<VoterRow> Of(ViewReply view) => [.. view.Voters.Select(voter => Of(voter, view))];
 
@@ -190,7 +175,7 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
         voter.Linked ? "linked" : "no link",
         voter.Promised is { } promised ? promised.ToString(CultureInfo.InvariantCulture) : HumanUnits.Unknown,
         PlainText.Of(string.Join("; ", Remarks(voter, view))),
-        voter is { Linked: true, Admitted: not false });
+        FleetServers.StateOf(voter) == ServerState.Up && voter.Admitted != false);
 
     private static IEnumerable<string> Remarks(VoterView voter, ViewReply view)
     {
@@ -202,7 +187,7 @@ internal sealed record VoterRow(string Node, string Address, string Link, string
             yield return $"bound to {NameOf(holder, view)} for {Duration(lease)}";
         if (voter.Silent is > 0 and var silent)
             yield return $"silent for {Duration(silent)}";
-        if (voter.Seen is > StaleAfterMs and var seen)
+        if (voter.Seen is > FleetServers.VoterLateAfterMs and var seen)
             yield return $"last seen {Duration(seen)} ago";
         if (voter is { Seen: null, Linked: false })
             yield return "never seen";

@@ -47,16 +47,17 @@ internal static class StatusCommand
             console.Out.Write(Table(status, console));
     }
 
-    private static string Json(FleetStatus status) => status.Unserved is not { Count: > 0 } unserved ? ReplyJson.Of(status.View) : ReplyJson.Write(json =>
+    private static string Json(FleetStatus status) => ReplyJson.Write(json =>
     {
-        ReplyJson.WriteMembers(json, ReplyJson.Of(status.View));
-        json.WriteTexts("unserved"u8, unserved.Select(store => store.Name));
+        ReplyJson.WriteMembers(json, ReplyJson.Of(status.View, status.Health));
+        if (status.Unserved is { Count: > 0 } unserved)
+            json.WriteTexts("unserved"u8, unserved.Select(store => store.Name));
     });
 
     private static Rows Table(FleetStatus status, OperatorConsole console)
     {
         var view = status.View;
-        List<IRenderable> parts = [StatusTable.Of(view, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode)];
+        List<IRenderable> parts = [StatusTable.Of(view, console.Out.Profile.Width, console.Out.Profile.Capabilities.Unicode, status.Data)];
         if (status.Unserved is { Count: > 0 } unserved)
             parts.AddRange(
                 [Text.Empty, .. StoreNotes.Of(unserved, StoreNotes.WhyUnserved).Select(note => PlainText.Show($"NOT SERVED {note}", new Style(Color.Red)))]);
@@ -64,9 +65,20 @@ internal static class StatusCommand
         // The headline already says that there is no leader.
         if (status.DataWarning is { } warning && !string.IsNullOrEmpty(view.Authority))
             parts.AddRange([Text.Empty, PlainText.Show(warning, new Style(PlainText.Warning))]);
+        parts.AddRange([Text.Empty, Verdict(status.Health)]);
         if (view.Events.Count > 0)
             parts.AddRange([Text.Empty, .. EventLines.Of(view.Events, console.Time)]);
         return new Rows(parts);
+    }
+
+    private static IRenderable Verdict(FleetHealth health)
+    {
+        if (health.Level == Severity.Info)
+            return PlainText.Show("All is well", new Style(Color.Green));
+        var others = health.Problems.Count(problem => problem.Level > Severity.Info) - 1;
+        return PlainText.Show(
+            $"{health.Level}: {health.Problems[0].Sentence}{(others > 0 ? $" (and {HumanUnits.Count(others)} more)" : "")}",
+            new Style(health.Level == Severity.Error ? Color.Red : PlainText.Warning));
     }
 }
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using Spectre.Console;
 using Spectre.Console.Rendering;
@@ -10,11 +12,11 @@ internal static class StatusTable
 {
     private const int MinNameWidth = 16;
 
-    public static IRenderable Of(ViewReply view, int width, bool unicode)
+    public static IRenderable Of(ViewReply view, int width, bool unicode, DataView? data = null)
     {
         var nameLimit = Math.Max(MinNameWidth, width / 4);
-        var rows = ServerRow.Of(view, unicode).Select(row => row with { Node = PlainText.Of(Shortened(row.Node, nameLimit, unicode)) }).ToList();
-        var parts = new List<IRenderable> { PlainText.Show(Headline(view, width), new Style(decoration: Decoration.Bold)) };
+        var rows = ServerRow.Of(view, unicode, data).Select(row => row with { Node = PlainText.Of(Shortened(row.Node, nameLimit, unicode)) }).ToList();
+        var parts = new List<IRenderable> { PlainText.Show(Headline(view, width, data), new Style(decoration: Decoration.Bold)) };
         if (rows.Count > 0)
             parts.Add(Servers(rows, width));
         parts.AddRange(Notes(view));
@@ -26,9 +28,9 @@ internal static class StatusTable
     }
 
     /// <summary>Formats the manager, the leader and the totals of servers and clients, on one line if they fit.</summary>
-    public static string Headline(ViewReply view, int width)
+    public static string Headline(ViewReply view, int width, DataView? data = null)
     {
-        var (who, what) = (PlainText.Of($"manager {view.Manager}{Authority(view)}"), $"{Servers(ServerRow.Of(view, unicode: false))}{Clients(view)}");
+        var (who, what) = (PlainText.Of($"manager {view.Manager}{Authority(view)}"), $"{Servers(ServerRow.Of(view, unicode: false, data))}{Clients(view)}");
         return who.Length + what.Length + StatusColumn.Gap <= width ? $"{who}  {what}" : $"{who}\n{what}";
     }
 
@@ -69,13 +71,12 @@ internal static class StatusTable
     private static string Clients(ViewReply view)
     {
         // The last client count of a lost server is stale.
-        var serving = view.Nodes.Where(server => server.State is not (ServerState.Gone or ServerState.Unreachable)).ToList();
+        var serving = FleetServers.Of(view, data: null).Where(server => server is { Reported: not null, IsLost: false }).ToList();
         if (serving.Count == 0)
             return "";
-        var capacity = serving.Sum(server => (long?)server.Report.MaxClientCount);
-        var unlimited = serving.Any(server => server.Report.MaxClientCount is null);
-        var of = capacity is > 0 ? $"/{HumanUnits.Count(capacity)}{(unlimited ? "+" : "")}" : $"/{HumanUnits.Unknown}";
-        return $"  {HumanUnits.Count(serving.Sum(server => (long)server.Report.ClientCount))}{of} clients";
+        var limits = serving.ConvertAll(server => server.LacksPort ? 0 : (long?)server.Reported!.Report.MaxClientCount);
+        var of = limits.TrueForAll(limit => limit is null) ? HumanUnits.Unknown : $"{HumanUnits.Count(limits.Sum())}{(limits.Contains(null) ? "+" : "")}";
+        return $"  {HumanUnits.Count(serving.Sum(server => (long)server.Reported!.Report.ClientCount))}/{of} clients";
     }
 
     private static Table Servers(IReadOnlyList<ServerRow> rows, int width)

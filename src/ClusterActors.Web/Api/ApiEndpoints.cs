@@ -20,7 +20,7 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
 
     public void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapQuery("/api/v1/fleet", new("getFleet", "Lists the servers with their state and load.", Events), ShowFleetAsync);
+        routes.MapQuery("/api/v1/fleet", new("getFleet", "Lists the servers with their state and load, and all problems.", Events), ShowFleetAsync);
         routes.MapQuery("/api/v1/backups", new("getBackups", "Lists the local stores and their replicas.", Worker), ShowBackupsAsync);
         routes.MapCommand<AllocationBody, AllocationJson>(
             "/api/v1/allocations", new("allocate", "Allocates a worker and reserves a connection slot on it for a few seconds."), AllocateAsync);
@@ -56,7 +56,8 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
             return null;
         }
 
-        return FleetJson.Of(await managers.ViewAsync(events, context.RequestAborted));
+        var view = await managers.ViewAsync(events, context.RequestAborted);
+        return FleetJson.Of(view, await managers.HealthAsync(view, context.RequestAborted));
     }
 
     private async Task<BackupsJson?> ShowBackupsAsync(HttpContext context)
@@ -86,7 +87,10 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
             await managers.AskAsync(
                 client => client.CommandAsync(node, new ServerCommand.Drain(true) { IsPaced = true }, null, By(context), context.RequestAborted),
                 context.RequestAborted);
-        var outcome = await managers.AskAsync(client => client.CommandAsync(node, command, seq, By(context), context.RequestAborted), context.RequestAborted);
+        var request = new CommandRequest(command) { Node = node, By = By(context), Seq = seq ?? CommandSeq.New() };
+        var outcome = managers.Standalone is { } server && command is ServerCommand.Disconnect
+            ? Replies.ReadOutcome(await StandaloneViewActor.CommandAsync(server, request, context.RequestAborted), request)
+            : await managers.AskAsync(client => client.CommandAsync(node, command, request.Seq, request.By, context.RequestAborted), context.RequestAborted);
         return CommandResultJson.Of(outcome) with { CommandLine = ConsoleLine.Of(node, command) };
     }
 
@@ -95,6 +99,14 @@ internal sealed class ApiEndpoints(ManagerPool managers, AccessRules access)
         var node = (string)context.Request.RouteValues["node"]!;
         var filter = new ClientFilter { Address = Address.TextIn(context), User = User.TextIn(context) };
         var (before, count) = (Before.NumberIn(context), (int)(Count.NumberIn(context) ?? ClientPage.UsualClients));
+        if (filter.WhyNot() is { } error)
+            throw new ArgumentException($"The {error}.");
+        if (managers.Standalone is { } server)
+        {
+            var request = new CommandRequest(new ServerCommand.ListClients(filter, before, count)) { Node = node, By = By(context) };
+            return ClientsJson.Of(node, Replies.ReadClients(await StandaloneViewActor.CommandAsync(server, request, context.RequestAborted)));
+        }
+
         return ClientsJson.Of(node, await managers.AskAsync(
             client => client.ClientsAsync(node, filter, before, count, By(context), context.RequestAborted), context.RequestAborted));
     }

@@ -35,7 +35,10 @@ internal static class ApiRoutes
         catch (Exception failure) when (failure is ArgumentException or BadHttpRequestException)
         {
             var status = (failure as BadHttpRequestException)?.StatusCode ?? StatusCodes.Status400BadRequest;
-            await Problem.WriteAsync(context, status, FailureCode.BadRequest, failure.Message);
+
+            // .NET appends the name of a method's parameter, which the caller does not know.
+            var detail = failure.Message.Replace($" (Parameter '{(failure as ArgumentException)?.ParamName}')", "", StringComparison.Ordinal);
+            await Problem.WriteAsync(context, status, FailureCode.BadRequest, detail);
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
@@ -17,13 +18,18 @@ internal sealed record CommandBody(
     [Description("For drain: also moves the connected clients, over this many seconds."), Range(1, MoveEndpoints.MaxSeconds)] Input<long?> Over,
     [Description("For adopt, and optionally for scrub: name of the local store.")] Input<string> Origin,
     [Description("For restore and adopt: continue even if acknowledged writes may be lost.")] Input<bool?> Force,
+    [Description("For exchange: node id of the receiving worker. Also give exactly one of content, prefix and keys.")] Input<string> To,
+    [Description("For exchange: a text for the receiver's handler.")] Input<string> Content,
+    [Description("For exchange: copies the entries whose keys start with this prefix, which may be empty.")] Input<string> Prefix,
+    [Description("For exchange: copies these keys, separated by commas. In a key, write a comma as %2C and % as %25.")] Input<string> Keys,
+    [Description("For exchange: continues a transfer whose last response had more. It is the field after of that response.")] Input<string> Position,
     [Description(CommandBody.SeqText), MaxLength(Message.MaxSeqLength)] Input<string> Seq)
 {
     public const string SeqText = "Id of a command whose reply was lost. Returns its result without executing it twice.";
 
     private const string Commands =
         "add-workers, remove-workers, add-reader-writers, remove-reader-writers, open-port, close-port, log-level, drain, "
-            + "undrain, stop-moving, scrub, restore or adopt";
+            + "undrain, stop-moving, scrub, restore, adopt or exchange";
 
     public ServerCommand ToCommand() => Command.Required() switch
     {
@@ -41,8 +47,25 @@ internal sealed record CommandBody(
         "scrub" => new ServerCommand.Backup(BackupOrder.Scrub, Origin.Optional(), Force: false),
         "restore" => new ServerCommand.Backup(BackupOrder.Restore, Origin: null, Force.IsSet()),
         "adopt" => new ServerCommand.Backup(BackupOrder.Adopt, Origin.Required(), Force.IsSet()),
+        "exchange" => ReadExchange(),
         _ => throw Input.Invalid(nameof(Command), Commands),
     };
+
+    private ServerCommand ReadExchange()
+    {
+        var (to, position) = (To.Required(), Position.Optional() ?? "");
+        if (!CommandRequest.IsName(to))
+            throw Input.Invalid(nameof(To), "the node id of a worker");
+        return (Content.Optional(), Prefix.Optional(), Keys.Optional()) switch
+        {
+            ({ } content, null, null) => new ServerCommand.Exchange(to, content),
+            (null, { } prefix, null) => new ServerCommand.SendEntries(to, new EntrySelection.ByPrefix(prefix), position),
+            (null, null, { } text) => KeyList.TryParse(text, out var keys, out var reason)
+                ? new ServerCommand.SendEntries(to, new EntrySelection.ByKeys(keys), position)
+                : throw new ArgumentException($"keys {reason}."),
+            _ => throw Input.Invalid("exactly one of content, prefix and keys", "present"),
+        };
+    }
 
     private int ReadCount() => (int)Count.Required(1, int.MaxValue);
 

@@ -15,6 +15,9 @@ internal static class ConsoleLine
         ServerCommand.Backup(_, _, var force) => $"backup restore {Quoted(node)}{Force(force)}",
         ServerCommand.Disconnect(var which, var reason) => $"disconnect {Quoted(node)}{(which.Id is { } id ? $" {id}" : "")}"
             + $"{Option("--address", which.Address)}{Option("--user", which.User)}{Option("--reason", reason)}",
+        ServerCommand.Exchange(var to, var content) => $"exchange {Quoted(node)} {Quoted(to)}{Option("--content", content)}",
+        ServerCommand.SendEntries(var to, var which, _) => $"exchange {Quoted(node)} {Quoted(to)}"
+            + $"{Option("--data", (which as EntrySelection.ByPrefix)?.Prefix)}{Option("--keys", (which as EntrySelection.ByKeys)?.Keys.Text)}",
         _ => $"command {Quoted(node)} {command.ToWords()}",
     };
 

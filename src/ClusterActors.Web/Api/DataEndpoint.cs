@@ -2,49 +2,25 @@ using System.ComponentModel;
 using System.Text.Json;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Inventory;
-using ClusterActors.Protocol.Messages;
 using Microsoft.AspNetCore.Routing;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>
-/// Serves the leader's view of all data. Concurrent callers share one request, because without a leader it occupies a client
-/// of the pool for a long time.
-/// </summary>
+/// <summary>Serves the leader's view of all data.</summary>
 internal sealed class DataEndpoint(ManagerPool managers)
 {
-    private Task<DataJson>? _request;
-
     public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes.MapQuery<DataJson>(
         "/api/v1/data",
         new("getData", "Lists all partitions and local stores with their replicas and problems, and the workers that hold them."),
-        async context => await ShareAsync(stop).WaitAsync(context.RequestAborted));
-
-    private Task<DataJson> ShareAsync(CancellationToken stop)
-    {
-        var running = Volatile.Read(ref _request);
-        if (running is { IsCompleted: false })
-            return running;
-        var own = new TaskCompletionSource<Task<DataJson>>();
-        var request = own.Task.Unwrap();
-        if (Interlocked.CompareExchange(ref _request, request, running) is var other && other != running)
-            return other!;
-        own.SetResult(AskAsync(stop));
-        return request;
-    }
+        async context => await AskAsync(stop).WaitAsync(context.RequestAborted));
 
     private async Task<DataJson> AskAsync(CancellationToken stop)
     {
-        try
-        {
-            if (managers.StandaloneView is null)
-                return DataJson.Of(await managers.AskAsync(client => client.DataAsync(stop), stop));
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            // The manager runs version 0.6 or older.
-        }
-
+        var reply = managers.Standalone is null ? await managers.Data.AskAsync(managers).WaitAsync(stop) : null;
+        if (reply?.Failure is { } failure)
+            throw failure;
+        if (reply?.View is { } view)
+            return DataJson.Of(view);
         var reported = ReportedData.Of(await managers.ViewAsync(events: 0, stop));
         return DataJson.Of(managers.AddOwnStore(reported)) with { Partial = true };
     }

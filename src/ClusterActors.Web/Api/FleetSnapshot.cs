@@ -10,10 +10,10 @@ namespace ClusterActors.Web.Api;
 internal sealed record FleetSnapshot(string Full, string Redacted)
 {
     /// <summary>Creates the snapshot of a view that includes events.</summary>
-    public static FleetSnapshot Of(ViewReply view) => new(Format("fleet", FleetJson.Of(view)), Redact(view));
+    public static FleetSnapshot Of(ViewReply view, FleetHealth health) => new(Format("fleet", FleetJson.Of(view, health)), Redact(view, health));
 
     /// <summary>Creates the snapshot of a view whose events the manager did not give to this process.</summary>
-    public static FleetSnapshot WithoutEvents(ViewReply view) => Same(Redact(view));
+    public static FleetSnapshot WithoutEvents(ViewReply view, FleetHealth health) => Same(Redact(view, health));
 
     /// <summary>Creates the snapshot that reports that no manager replied.</summary>
     public static FleetSnapshot Lost(string detail) => Same(Format("lost", new LostJson(detail)));
@@ -22,16 +22,11 @@ internal sealed record FleetSnapshot(string Full, string Redacted)
 
     private static string Format<T>(string name, T data) => $"event: {name}\ndata: {JsonSerializer.Serialize(data, ApiJson.Of<T>())}\n\n";
 
-    private static string Redact(ViewReply view) =>
-        Format("fleet", FleetJson.Of(view with { Events = [] }) with { EventsHidden = true, Left = [.. LeftGracefully(view)] });
-
-    // Without this list the dashboard would report every server that was shut down as lost.
-    private static IEnumerable<string> LeftGracefully(ViewReply view) => view.Events
-        .Where(happened => happened.Kind is not (FleetEventKind.Command or FleetEventKind.Refused))
-        .OrderBy(happened => happened.TimeMs)
-        .GroupBy(happened => happened.Node, happened => happened.Kind)
-        .Where(kinds => kinds.ToArray() is [.., FleetEventKind.Gone] and not [.., FleetEventKind.Unreachable, _])
-        .Select(kinds => kinds.Key);
+    private static string Redact(ViewReply view, FleetHealth health) => Format("fleet", FleetJson.Of(view with { Events = [] }, health) with
+    {
+        EventsHidden = true,
+        Left = [.. health.Servers.Where(server => server.HasLeft == true).Select(server => server.Node)],
+    });
 }
 
 internal sealed record LostJson(string Detail);

@@ -19,13 +19,15 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
     private const int Events = 50;
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    // The browser reconnects immediately, and its access is then checked again.
-    private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(15);
+    // The page takes four seconds of silence for the loss of this server.
+    private static readonly TimeSpan MaxSilence = TimeSpan.FromSeconds(2.5);
 
     private readonly Channel<bool> _listenerAdded = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
     private ImmutableList<Channel<FleetSnapshot>> _listeners = [];
-    private FleetSnapshot? _last;
     private bool _eventsRefused;
+
+    /// <summary>The time after which a stream ends. The browser reconnects, and its access is then checked again.</summary>
+    public TimeSpan MaxDuration { get; init; } = TimeSpan.FromMinutes(15);
 
     public void Map(IEndpointRouteBuilder routes, CancellationToken stop) => routes
         .MapRead("/api/v1/stream", context => ListenAsync(context, stop))
@@ -42,15 +44,28 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             while (!_listeners.IsEmpty && !stop.IsCancellationRequested)
             {
                 var started = time.GetTimestamp();
-                _last = await PollAsync(stop).ConfigureAwait(false);
-                foreach (var listener in _listeners)
-                    listener.Writer.TryWrite(_last);
+                var poll = PollAsync(stop);
+                while (!await EndsInTimeAsync(poll).ConfigureAwait(false))
+                    Publish(FleetSnapshot.Lost(FormattableString.Invariant($"No reply for {time.GetElapsedTime(started).TotalSeconds:0} s.")));
+                Publish(await poll.ConfigureAwait(false));
                 if (Interval - time.GetElapsedTime(started) is var rest && rest > TimeSpan.Zero)
                     await Task.Delay(rest, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            (_last, _eventsRefused) = (null, false);
+            _eventsRefused = false;
         }
+    }
+
+    private async Task<bool> EndsInTimeAsync(Task poll)
+    {
+        await poll.WaitAsync(MaxSilence, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return poll.IsCompleted;
+    }
+
+    private void Publish(FleetSnapshot snapshot)
+    {
+        foreach (var listener in _listeners)
+            listener.Writer.TryWrite(snapshot);
     }
 
     private async Task<FleetSnapshot> PollAsync(CancellationToken stop)
@@ -59,7 +74,8 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         {
             var view = await managers.ViewAsync(_eventsRefused ? 0 : Events, stop).ConfigureAwait(false);
             managers.Learn(view);
-            return _eventsRefused ? FleetSnapshot.WithoutEvents(view) : FleetSnapshot.Of(view);
+            var health = await managers.HealthAsync(view, stop).ConfigureAwait(false);
+            return _eventsRefused ? FleetSnapshot.WithoutEvents(view, health) : FleetSnapshot.Of(view, health);
         }
         catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.NotAuthorized && !_eventsRefused)
         {
@@ -89,7 +105,7 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
             return;
         }
 
-        // A slow listener skips stale snapshots.
+        // A listener gets only fresh snapshots, because the page derives rates from their arrival. A slow one skips some.
         var listener = Channel.CreateBounded<FleetSnapshot>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest });
         if (!ImmutableInterlocked.Update(ref _listeners, static (all, one) => all.Count < MaxListeners ? all.Add(one) : all, listener))
         {
@@ -106,16 +122,15 @@ internal sealed class FleetStream(ManagerPool managers, AccessRules access, Time
         end.CancelAfter(MaxDuration);
         try
         {
-            if (_last is { } last)
-                listener.Writer.TryWrite(last);
             _listenerAdded.Writer.TryWrite(true);
             SetHeaders(context.Response);
-            await context.Response.WriteAsync("retry: 1000\n\n", end.Token);
+            await context.Response.WriteAsync("retry: 500\n\n", end.Token);
             await context.Response.Body.FlushAsync(end.Token);
-            var maySeeEvents = access.MaySeeEvents(Guard.UserOf(context));
+            var user = Guard.UserOf(context);
+            var maySeeEvents = access.MaySeeEvents(user);
             await foreach (var snapshot in listener.Reader.ReadAllAsync(end.Token))
             {
-                if (access.IsWithdrawn(Guard.UserOf(context)))
+                if (access.IsWithdrawn(user) || user.HasSessionEnded())
                     break;
                 await context.Response.WriteAsync(maySeeEvents ? snapshot.Full : snapshot.Redacted, end.Token);
                 await context.Response.Body.FlushAsync(end.Token);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
+using Akka.Actor;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
@@ -22,6 +23,8 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private const int MaxClients = 8;
     private const int MaxManagers = 16;
 
+    private static readonly TimeSpan DataWait = TimeSpan.FromSeconds(1.5);
+
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
     private ImmutableArray<ServerAddress> _managers = [.. managers];
@@ -40,10 +43,9 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         var (settings, clusterPort, time) = (node.Settings, node.Startup.ClusterPort, node.Time);
         if (!settings.ClustersSwitch)
         {
-            var server = node.System.StartVital(StandaloneViewActor.Props(settings, MachineSampler.Create(time)));
             return new ManagerPool([], new ClientSettings(), time)
             {
-                StandaloneView = cancellation => StandaloneViewActor.ViewAsync(server, cancellation),
+                Standalone = node.System.StartVital(StandaloneViewActor.Props(node, MachineSampler.Create(time))),
                 AddOwnStore = view => StandalonePartitions.AddTo(view, node),
             };
         }
@@ -65,8 +67,10 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         };
     }
 
-    /// <summary>Returns the view of a standalone server. <see langword="null"/> in a fleet.</summary>
-    public Func<CancellationToken, Task<ViewReply>>? StandaloneView { get; init; }
+    /// <summary>The <see cref="StandaloneViewActor"/> that stands in for a manager. <see langword="null"/> in a fleet.</summary>
+    public IActorRef? Standalone { get; private init; }
+
+    public SharedDataRequest Data { get; } = new(time);
 
     /// <summary>Adds the fleet store of a standalone server to a view. In a fleet it adds nothing.</summary>
     public Func<DataView, DataView> AddOwnStore { get; init; } = view => view;
@@ -74,8 +78,18 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>
     /// Returns the view of the fleet or of the standalone server, with up to <paramref name="events"/> recent events.
     /// </summary>
-    public Task<ViewReply> ViewAsync(int events, CancellationToken cancellation) =>
-        StandaloneView is { } standalone ? standalone(cancellation) : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
+    public Task<ViewReply> ViewAsync(int events, CancellationToken cancellation) => Standalone is { } server
+        ? StandaloneViewActor.ViewAsync(server, cancellation)
+        : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
+
+    /// <summary>Judges a view together with the state of the data. It does not wait for an election or a frozen leader.</summary>
+    public async Task<FleetHealth> HealthAsync(ViewReply view, CancellationToken cancellation)
+    {
+        if (!view.HasDataView)
+            return FleetHealth.Of(view, Standalone is null ? null : AddOwnStore(ReportedData.Of(view)));
+        var reply = await Data.RecentAsync(this, FleetHealth.HasLeader(view) ? DataWait : TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        return FleetHealth.Of(view, reply?.View, reply is null ? "the leader is not responding" : reply.Failure?.Message);
+    }
 
     public async Task<T> AskAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
     {
@@ -86,14 +100,14 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             client = new ManagerClient(_managers, settings, time);
         try
         {
+            // A client with an old list would miss the other managers, or stay connected to one that has frozen.
+            if (!client.Managers.SequenceEqual(_managers))
+            {
+                await client.DisposeAsync().ConfigureAwait(false);
+                client = new ManagerClient(_managers, settings, time);
+            }
+
             return await ask(client).ConfigureAwait(false);
-        }
-        catch (ManagerUnreachableException)
-        {
-            // A new client includes the managers that were discovered meanwhile.
-            await client.DisposeAsync().ConfigureAwait(false);
-            client = new ManagerClient(_managers, settings, time);
-            throw;
         }
         finally
         {
@@ -102,13 +116,14 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         }
     }
 
-    /// <summary>Adds the managers in a view as fallbacks for the configured ones.</summary>
+    /// <summary>Adds the managers in a view as fallbacks for the configured ones. Voters that do not respond are tried last.</summary>
     public void Learn(ViewReply view)
     {
         var discovered = view.Nodes.Where(server => ServerRole.IsManager(server.Role) && server.ClustersPort > 0 && server.State == ServerState.Up)
             .Select(server => new ServerAddress(server.Ip, server.ClustersPort))
             .Concat(view.Voters.SelectMany(voter => ServerAddress.TryParse(voter.Address, out var address, out _) ? [address] : Array.Empty<ServerAddress>()));
-        var all = managers.Concat(discovered).Distinct().Take(MaxManagers).ToImmutableArray();
+        var silent = view.Voters.Where(voter => FleetServers.StateOf(voter) != ServerState.Up).Select(voter => voter.Address).ToHashSet();
+        var all = managers.Concat(discovered).Distinct().Take(MaxManagers).OrderBy(manager => silent.Contains(manager.ToString())).ToImmutableArray();
         if (!all.SequenceEqual(_managers))
             ImmutableInterlocked.InterlockedExchange(ref _managers, all);
     }
@@ -116,6 +131,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        await Data.DisposeAsync().ConfigureAwait(false);
         while (_idle.TryTake(out var client))
             await client.DisposeAsync().ConfigureAwait(false);
         _relay?.Dispose();

@@ -30,17 +30,25 @@ internal static class SessionEndpoints
         });
         routes.MapDelete(Path, context =>
         {
-            if (context.Request.Cookies[sessions.CookieOf(context)] is { } id)
-                sessions.End(id);
+            End(context, sessions);
             context.Response.Cookies.Delete(sessions.CookieOf(context), Options(context, null));
             context.Response.StatusCode = StatusCodes.Status204NoContent;
             return Task.CompletedTask;
         }).WithMetadata(new Operation("signOut", "Signs out."));
     }
 
-    /// <summary>Starts a session and sets its cookie.</summary>
-    public static void Begin(HttpContext context, Sessions sessions, WebUser user) =>
+    /// <summary>Starts a session and sets its cookie. The browser's previous session ends, because no sign-out could reach it.</summary>
+    public static void Begin(HttpContext context, Sessions sessions, WebUser user)
+    {
+        End(context, sessions);
         context.Response.Cookies.Append(sessions.CookieOf(context), sessions.Begin(user), Options(context, Sessions.Lifetime));
+    }
+
+    private static void End(HttpContext context, Sessions sessions)
+    {
+        if (context.Request.Cookies[sessions.CookieOf(context)] is { } id)
+            sessions.End(id);
+    }
 
     private static CookieOptions Options(HttpContext context, TimeSpan? length) => new()
     {

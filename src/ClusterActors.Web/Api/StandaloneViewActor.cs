@@ -1,24 +1,29 @@
 using Akka.Actor;
 using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Gateway;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Client;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>Builds the fleet view of a standalone server (<c>clustersSwitch</c> 0), which has no manager.</summary>
-internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler sampler) : UntypedActor
+/// <summary>Builds the fleet view of a standalone server (<c>clustersSwitch</c> 0), which has no manager, and passes on commands for its clients.</summary>
+internal sealed class StandaloneViewActor(NodeContext node, IMachineSampler sampler) : UntypedActor
 {
     private sealed record GetView(TaskCompletionSource<ViewReply> Answer) : INoSerializationVerificationNeeded;
 
+    private sealed record RunCommand(CommandRequest Request, TaskCompletionSource<Reply> Answer) : INoSerializationVerificationNeeded;
+
+    private readonly Dictionary<CommandRequest, TaskCompletionSource<Reply>> _commands = new(ReferenceEqualityComparer.Instance);
     private readonly List<TaskCompletionSource<ViewReply>> _waiting = [];
     private GatewayCommands.Status _links = new(0, 0, 0);
 
-    public static Props Props(NodeSettings settings, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new StandaloneViewActor(settings, sampler));
+    public static Props Props(NodeContext node, IMachineSampler sampler) => Akka.Actor.Props.Create(() => new StandaloneViewActor(node, sampler));
 
     /// <summary>Requests a view from an actor of this type.</summary>
     public static Task<ViewReply> ViewAsync(IActorRef server, CancellationToken cancellation)
@@ -26,6 +31,14 @@ internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler
         var answer = new TaskCompletionSource<ViewReply>(TaskCreationOptions.RunContinuationsAsynchronously);
         server.Tell(new GetView(answer), ActorRefs.NoSender);
         return answer.Task.WaitAsync(cancellation);
+    }
+
+    /// <summary>Has an actor of this type run a command. The reply has the form of a manager's.</summary>
+    public static async Task<ManagerReply> CommandAsync(IActorRef server, CommandRequest request, CancellationToken cancellation)
+    {
+        var answer = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        server.Tell(new RunCommand(request, answer), ActorRefs.NoSender);
+        return new ManagerReply(new ServerAddress("localhost", 0), await answer.Task.WaitAsync(cancellation).ConfigureAwait(false), IsCshBBrain: false);
     }
 
     protected override void OnReceive(object message)
@@ -45,6 +58,16 @@ internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler
                 _waiting.ForEach(answer => answer.TrySetResult(view));
                 _waiting.Clear();
                 break;
+            case RunCommand run when node.FindActor<WorkerContracts.ICommands>() is { } commands:
+                _commands.Add(run.Request, run.Answer);
+                commands.Tell(new CommandEvents.Received(run.Request, "the HTTP API"));
+                break;
+            case RunCommand run:
+                run.Answer.SetResult(Reply.Failed(FailureCode.Unreachable, "this server is still starting; try again in a moment"));
+                break;
+            case CommandEvents.Answered answered when _commands.Remove(answered.Request, out var caller):
+                caller.SetResult(answered.Reply);
+                break;
             default:
                 Unhandled(message);
                 break;
@@ -54,7 +77,12 @@ internal sealed class StandaloneViewActor(NodeSettings settings, IMachineSampler
     private ViewReply Build(WorkerQueries.Status worker)
     {
         var report = ProgramStatistics.Of(Context.System).AddTo(ReportStatistics.Of(worker, _links, sampler.Sample()));
-        report = report with { FreeBytes = NodeParts.Find<OriginStatusTable>(Context.System)?.Disk.FreeBytes };
+        report = report with
+        {
+            FreeBytes = NodeParts.Find<OriginStatusTable>(Context.System)?.Disk.FreeBytes,
+            Hosted = node.Get<BusinessHost>().Hosted is { IsUsed: true },
+        };
+        var settings = node.Settings;
         var state = worker.Draining ? ServerState.Draining : ServerState.Up;
         return new ViewReply(
             1,

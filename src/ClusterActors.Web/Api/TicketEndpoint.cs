@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -22,18 +21,13 @@ internal sealed class TicketEndpoint(string ticket, WebUser user)
     public void Map(IEndpointRouteBuilder routes, Sessions sessions) => routes.MapGet("/enter/{ticket}", context =>
     {
         var presented = (string)context.Request.RouteValues["ticket"]!;
-        if (!CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(presented), Encoding.UTF8.GetBytes(ticket))
-            || Interlocked.Exchange(ref _used, 1) == 1)
-        {
-            return Problem.WriteAsync(
-                context,
-                StatusCodes.Status403Forbidden,
-                FailureCode.NotAuthorized,
-                "This sign-in link is invalid or has already been used. Sign in with the secret, or restart the dashboard.");
-        }
+        var isValid = CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(presented), Encoding.UTF8.GetBytes(ticket))
+            && Interlocked.Exchange(ref _used, 1) == 0;
+        if (isValid)
+            SessionEndpoints.Begin(context, sessions, user);
 
-        SessionEndpoints.Begin(context, sessions, user);
-        context.Response.Redirect("/");
+        // The page explains a used link beside its sign-in form.
+        context.Response.Redirect(isValid ? "/" : "/#used-link");
         return Task.CompletedTask;
     });
 }

@@ -13,7 +13,7 @@ internal sealed record WireArrays(
 [Description("A server and its latest report. See PROTOCOL.md sections 4.1 and 4.3.")]
 internal sealed record ServerJson(
     string Node, [OneOf("up, late, unreachable, draining or gone")] string State, string Ip, int ClustersPort, int Role, long LastReport,
-    int? OutstandingLeases, string? Member, string[]? Notes, int CoreCount, int ReaderWriterCount, int WorkerCount, int ClientCount,
+    int? OutstandingLeases, string? Member, bool? Left, string[]? Notes, int CoreCount, int ReaderWriterCount, int WorkerCount, int ClientCount,
     int ClustersCount, int Port, int LocalCount, string? Version, long? Epoch, double? CpuUsage, double? ProcessCpuUsage,
     long? MemoryTotal, long? MemoryUsed, long? ProcessMemory, int? MaxClientCount, long? ClientTotal, long? MessageTotal,
     int? AcceptorCount, int[]? Ports, string[]? Urls, int? QueueLength, int Draining, int? Decommissioned, string[]? Leases, OriginJson[]? Origins,

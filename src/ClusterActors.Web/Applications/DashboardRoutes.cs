@@ -17,6 +17,9 @@ namespace ClusterActors.Web.Applications;
 /// <summary>The page and the API of the HTTP port, for a dashboard in an application.</summary>
 internal static class DashboardRoutes
 {
+    // Only a new request shows that the user has signed out of the application, or has lost a right.
+    private static readonly TimeSpan LoginCheckInterval = TimeSpan.FromSeconds(10);
+
     /// <summary>Starts to watch the fleet until the application stops. Returns a router for paths below the dashboard's prefix.</summary>
     public static RequestDelegate Start(IServiceProvider application)
     {
@@ -25,7 +28,7 @@ internal static class DashboardRoutes
         // The server waits for open requests before the node stops, so the event streams must end first.
         var stop = application.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
         var (managers, history, access) = (ManagerPool.Of(node), new HistoryRecorder(node.Time), new AccessRules { AnonymousScope = AccessScope.Operator });
-        var stream = new FleetStream(managers, access, node.Time);
+        var stream = new FleetStream(managers, access, node.Time) { MaxDuration = LoginCheckInterval };
         node.System.StartVital(HistoryActor.Props(history));
         var polling = Task.WhenAll(stream.RunAsync(stop), history.RunAsync(managers, stop));
 

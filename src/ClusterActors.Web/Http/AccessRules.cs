@@ -15,6 +15,10 @@ internal sealed record AccessRules
     /// <summary>Returns the secrets of a kind that are accepted now.</summary>
     public Func<SecretKind, ImmutableArray<SharedSecret>> Secrets { get; init; } = _ => [];
 
+    /// <summary>The reply to a secret that is not accepted.</summary>
+    public string WrongSecret { get; init; } =
+        "The secret is wrong. Use the content of the file in security.operatorSecretFile, viewerSecretFile or secretFile.";
+
     public bool HasSecrets => SecretKinds.All.Any(kind => !Secrets(kind).IsEmpty);
 
     /// <summary>Returns whether a user may see events. They name operators, so they need a secret wherever one exists.</summary>
@@ -58,6 +62,9 @@ internal sealed record WebUser(AccessScope Scope, string Name, bool IsAuthentica
 {
     /// <summary>The secret that the caller has presented, if any.</summary>
     public SharedSecret? Secret { get; init; }
+
+    /// <summary>Returns whether the caller's session has ended since the request began. A long request must keep checking it.</summary>
+    public Func<bool> HasSessionEnded { get; init; } = () => false;
 
     public bool MaySee => Scope >= AccessScope.Viewer;
 

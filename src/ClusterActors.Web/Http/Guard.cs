@@ -98,7 +98,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
             ? "This node has no secret, so you cannot sign in. Set security.secretFile."
             : RequiredAccessOf(context.Request.Method, context.Request.Path) == RequiredAccess.Push
             ? "The secret is wrong. Use the content of the file in security.pushSecretFile, and set that on this node."
-            : "The secret is wrong. Use the content of the file in security.operatorSecretFile, viewerSecretFile or secretFile.");
+            : rules.WrongSecret);
         return null;
     }
 
@@ -130,7 +130,7 @@ internal sealed class Guard(AccessRules rules, HostNames names, Sessions session
         if (context.Request.Cookies[sessions.CookieOf(context)] is { } id && sessions.Find(id) is { } user)
         {
             if (!rules.IsWithdrawn(user))
-                return user;
+                return user with { HasSessionEnded = () => sessions.Find(id) is null };
             sessions.End(id);
         }
 

@@ -47,9 +47,14 @@ internal sealed class StandaloneDashboard(IReadOnlyList<ServerAddress> managers,
     private static AccessRules RulesOf(AccessKey? key) => key switch
     {
         null => new AccessRules { AnonymousScope = AccessScope.Operator },
-        { Scope: AccessScope.Viewer } =>
-            new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Viewer ? [key.Secret] : [] },
-        _ => new AccessRules { AnonymousScope = AccessScope.Anonymous, Secrets = kind => kind == SecretKind.Operator ? [key.Secret] : [] },
+        _ => new AccessRules
+        {
+            AnonymousScope = AccessScope.Anonymous,
+            Secrets = kind => kind == (key.Scope == AccessScope.Viewer ? SecretKind.Viewer : SecretKind.Operator) ? [key.Secret] : [],
+            WrongSecret = key.Scope == AccessScope.Viewer
+                ? "This dashboard was started with --viewer, so it accepts only that viewer secret. To send commands, restart it with the operator secret."
+                : "This dashboard accepts only the secret with which it was started. Use the content of the file in --secret-file.",
+        },
     };
 
     private static Socket Listen(int port)

@@ -26,6 +26,17 @@ public sealed class JobsPageSpecs
         Assert.Contains("<i>No bank</i>", await page.RunAsync($"{RowOf(Invoicing.Markup)}.textContent"), StringComparison.Ordinal);
         Assert.Equal("null", await page.RunAsync("document.querySelector('.jobs b, .jobs i')"));
 
+        await PressAsync(page, RowOf("unpaid"), "invoice/unpaid");
+        await page.ShowsAsync("dialog .room h2", "invoice/unpaid");
+        await page.PressAsync("dialog button", "Close");
+
+        // The failure of an order goes away by itself.
+        await page.RunAsync("window.realFetch = fetch, window.fetch = (url, init) => init.method === 'POST' ? Promise.reject() : realFetch(url, init)");
+        await PressAsync(page, RowOf("Billing"), "Pause");
+        await page.ShowsAsync(".jobs > .notice", "not responding");
+        await page.RunAsync("window.fetch = realFetch");
+        await page.HoldsAsync("document.querySelector('.jobs > .notice') === null");
+
         await page.RunAsync("window.confirm = () => true");
         invoicing.Mend();
         await PressAsync(page, RowOf("Billing"), "Pause");

@@ -45,7 +45,7 @@ public class PageSpecs
     public async Task A_store_without_a_primary_is_shown_with_its_fix_although_every_known_node_is_healthy()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var fleet = new MockFleet();
+        await using var fleet = new MockFleet { HasDataView = true };
         fleet.AddWorker("worker-1");
         fleet.AddWorker("worker-2");
         fleet.Partitions = [new("fleet/0", OriginState.Serving) { Primary = "worker-1", Replicas = [new("worker-2", true, 120, 3000, true)] }];
@@ -60,7 +60,7 @@ public class PageSpecs
 
         fleet.LocalStores = [new("old", OriginState.Waiting) { Primary = "old", Problem = "old is gone", Action = "Run 'backup adopt old --by worker-2'" }];
         await ShowsAsync(page, "Local store old is unavailable");
-        Assert.Equal("backup adopt old --by worker-2", await page.RunAsync("document.querySelector('.data .problems code').textContent"));
+        await page.HoldsAsync("document.querySelector('.data .problems code')?.textContent === 'backup adopt old --by worker-2'");
 
         (fleet.LocalStores, fleet.IsOld) = ([], true);
         await ShowsAsync(page, "All is well");

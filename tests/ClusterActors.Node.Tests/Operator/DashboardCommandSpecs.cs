@@ -1,4 +1,3 @@
-using System.Net;
 using ClusterActors.Client.Tests;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
@@ -40,9 +39,9 @@ public sealed class DashboardCommandSpecs : IDisposable
         using var stranger = new HttpClient { BaseAddress = address };
 
         using (var entered = await browser.GetAsync(address))
-            Assert.NotEqual(HttpStatusCode.Forbidden, entered.StatusCode);
+            Assert.Equal("", entered.RequestMessage!.RequestUri!.Fragment);
         using (var late = await stranger.GetAsync(address))
-            Assert.Equal(HttpStatusCode.Forbidden, late.StatusCode);
+            Assert.Equal("#used-link", late.RequestMessage!.RequestUri!.Fragment);
 
         Assert.StartsWith("""{"signedIn":true,"maySee":true,"maySteer":false,""", await browser.GetStringAsync(new Uri("/api/v1/session", UriKind.Relative)), StringComparison.Ordinal);
         Assert.Equal("""{"signedIn":false,"maySee":false,"maySteer":false}""", await stranger.GetStringAsync(new Uri("/api/v1/session", UriKind.Relative)));
@@ -54,7 +53,8 @@ public sealed class DashboardCommandSpecs : IDisposable
     [Trait("Category", "Slow")]
     public async Task Without_the_fleet_secret_the_dashboard_streams_the_fleet_without_events()
     {
-        await using var fleet = await TestFleet.StartAsync(workers: 0, $"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
+        await using var fleet = await TestFleet.StartAsync(
+            workers: 0, "security.anonymousView=on", $"security.secretFile=\"{_files.Write("secret", "a-secret-for-this-test")}\"");
         var run = _console.RunAsync(_stop.Token, "dashboard", "--port", "0", "--manager", $"127.0.0.1:{fleet.ManagerPort}");
         using var browser = new HttpClient { BaseAddress = await AddressAsync() };
 

@@ -6,6 +6,9 @@ namespace ClusterActors.Node.Tests.Operator;
 public class StatusCommandSpecs
 {
     private const string Empty = "action=1000&count=0&epoch=0&manager=m&nodes=[]";
+    private const string EmptyJson = """{"manager":"m","epoch":0,"count":0,"nodes":[],"health":{"level":"error","problems":["""
+        + """{"level":"error","text":"No leader"},{"level":"error","text":"No worker accepts clients"}],"servers":[]}}""";
+
     private static readonly string Mixed = Wire(Views.Mixed);
 
     public class Once
@@ -19,7 +22,8 @@ public class StatusCommandSpecs
             Assert.Equal(0, await console.RunAsync("status", "--manager", manager.Address.ToString()));
 
             Assert.Equal("manager manager-2  leader manager-1 (epoch 7)", console.Lines[0]);
-            Assert.Equal(["java-1", "worker-1", "worker-2", "worker-3", "worker-4", ""], console.Lines.Skip(4).Select(line => line.Split(' ')[0]));
+            Assert.Equal(["java-1", "worker-1", "worker-2", "worker-3", "worker-4", ""], console.Lines.Skip(4).Take(6).Select(line => line.Split(' ')[0]));
+            Assert.Equal(["Error: worker-4 cannot be reached (and 4 more)", ""], console.Lines.Skip(10));
             Assert.Empty(console.Errors);
         }
 
@@ -34,7 +38,7 @@ public class StatusCommandSpecs
             Assert.Equal((2, ""), (console.Lines.Count, console.Lines[^1]));
             using var json = JsonDocument.Parse(console.Lines[0]);
             var view = json.RootElement;
-            Assert.Equal(["manager", "authority", "epoch", "count", "nodes"], view.EnumerateObject().Select(member => member.Name));
+            Assert.Equal(["manager", "authority", "epoch", "count", "nodes", "health"], view.EnumerateObject().Select(member => member.Name));
             Assert.Equal(("manager-1", 7, 5), (view.GetProperty("authority").GetString(), view.GetProperty("epoch").GetInt32(), view.GetProperty("count").GetInt32()));
             var first = view.GetProperty("nodes")[0];
             Assert.Equal(("worker-2", "late", 9000), (first.GetProperty("node").GetString(), first.GetProperty("state").GetString(), first.GetProperty("clientCount").GetInt32()));
@@ -54,7 +58,7 @@ public class StatusCommandSpecs
                 """{"address":"10.0.0.1:9292","node":"manager-1","linked":true,"seen":200,"promised":7,"admitted":true,"silent":0,"lease":2400,"holder":"10.0.0.1:9292","epoch":7},""",
                 console.Lines[0],
                 StringComparison.Ordinal);
-            Assert.EndsWith("""{"address":"10.0.0.5:9292","linked":false}],"nodes":[]}""", console.Lines[0], StringComparison.Ordinal);
+            Assert.Contains("""{"address":"10.0.0.5:9292","linked":false}],"nodes":[],"health":{"level":"error",""", console.Lines[0], StringComparison.Ordinal);
         }
 
         [Fact]
@@ -111,7 +115,7 @@ public class StatusCommandSpecs
 
             await console.RunAsync("status", "--json", "--manager", manager.Address.ToString());
 
-            Assert.Equal("""{"manager":"m","epoch":0,"count":0,"nodes":[]}""", console.Lines[0]);
+            Assert.Equal(EmptyJson, console.Lines[0]);
         }
 
         [Fact]
@@ -282,8 +286,7 @@ public class StatusCommandSpecs
 
             Assert.Equal(0, await console.RunAsync(stop.Token, "status", "--watch", "--json", "--manager", manager.Address.ToString()));
 
-            const string view = """{"manager":"m","epoch":0,"count":0,"nodes":[]}""";
-            Assert.Equal([view, view, ""], console.Lines);
+            Assert.Equal([EmptyJson, EmptyJson, ""], console.Lines);
             Assert.Equal($"No manager answered: {manager.Address} closed the connection. Retrying.\n", console.Errors);
         }
     }

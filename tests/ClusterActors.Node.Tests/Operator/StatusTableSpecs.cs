@@ -139,8 +139,8 @@ public class StatusTableSpecs
         var lines = Rendered(Views.WithVoters, 120);
 
         Assert.Equal("manager manager-2  leader manager-1 at 10.0.0.1:9292 (epoch 7, for 12 min)", lines[0]);
-        Assert.Equal("8 servers: 5 up, 1 late, 1 unreachable, 1 draining  20,251/30,000+ clients", lines[1]);
-        Assert.StartsWith("worker-4   unreachable", lines[11], StringComparison.Ordinal);
+        Assert.Equal("9 servers: 5 up, 1 late, 2 unreachable, 1 draining  20,251/30,000+ clients", lines[1]);
+        Assert.StartsWith("worker-4       unreachable", lines[12], StringComparison.Ordinal);
         Assert.Equal(
             [
                 "",
@@ -152,7 +152,7 @@ public class StatusTableSpecs
                 "-          10.0.0.5:9292  no link         -  never seen",
                 "",
             ],
-            lines.Skip(12));
+            lines.Skip(13));
     }
 
     [Fact]
@@ -168,15 +168,16 @@ public class StatusTableSpecs
         };
         var lines = Rendered(Views.Mixed with { Nodes = [Views.Mixed.Nodes[1]], Voters = voters }, 120);
 
-        Assert.Contains("  5 servers: 4 up, 1 unreachable  1,234/10,000 clients", lines[0], StringComparison.Ordinal);
+        Assert.Contains("  6 servers: 4 up, 2 unreachable  1,234/10,000 clients", lines[0], StringComparison.Ordinal);
         Assert.Equal(
             [
-                "manager-1  unreachable         10.0.0.1:9292",
-                "manager-2  up (manager)        10.0.0.2:9292",
-                "manager-3  up (manager)        10.0.0.3:9292",
-                "worker-9   up (no report yet)  10.0.0.4:9292",
+                "10.0.0.5:9292  unreachable         10.0.0.5:9292",
+                "manager-1      unreachable         10.0.0.1:9292",
+                "manager-2      up (manager)        10.0.0.2:9292",
+                "manager-3      up (manager)        10.0.0.3:9292",
+                "worker-9       up (no report yet)  10.0.0.4:9292",
             ],
-            lines.Skip(3).Take(5).Where(line => line.Contains(":9292", StringComparison.Ordinal)).Select(line => line[..44].TrimEnd()));
+            lines.Skip(3).Take(6).Where(line => line.Contains(":9292", StringComparison.Ordinal)).Select(line => line[..48].TrimEnd()));
     }
 
     [Theory]
@@ -203,7 +204,7 @@ public class StatusTableSpecs
         var view = new ViewReply(0, null, 7, "m", []);
 
         Assert.Equal("manager m  no leader: 2 of 3 voters do not answer  no servers", StatusTable.Headline(view with { Why = "2 of 3 voters do not answer." }, 100));
-        Assert.Equal("manager m  no leader: none is elected  no servers", StatusTable.Headline(view with { Voters = [new("a:1")] }, 100));
+        Assert.Equal("manager m  no leader: none is elected  1 server: 1 unreachable", StatusTable.Headline(view with { Voters = [new("a:1")] }, 100));
     }
 
     [Fact]

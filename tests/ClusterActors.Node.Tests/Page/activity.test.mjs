@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { activityTroubles, hubMethods, latencyText, missingReports, runsHandler } from "./activityfigures.js";
+import { activityTroubles, hubMethods, latencyText, missingReports } from "./activityfigures.js";
 import { roomTypes } from "./roomfigures.js";
 
 const calls = more => ({ perSecond: 1, count: 100, refused: 0, errors: 0, p99Ms: 5, ...more });
@@ -66,8 +66,4 @@ test("the rate of a room type includes a worker that reports only its counters",
   const [{ live, perSecond }] = roomTypes(view(30), view(10), 2, activity({ rooms }));
 
   assert.deepEqual([live, perSecond], [4, 17]);
-});
-
-test("only a worker with a client port runs a handler", () => {
-  assert.deepEqual([{ ports: [9090] }, { port: 7070 }, { ports: [], port: 0 }].map(more => runsHandler([{ isWorker: true, ...more }])), [true, true, false]);
 });

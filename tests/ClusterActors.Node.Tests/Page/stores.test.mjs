@@ -2,17 +2,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Level } from "./fleet.js";
-import { backupAge, dataTroubles, describeReplica, holders, moves, problems } from "./stores.js";
+import { backupAge, describeReplica, holders, moves, problems } from "./stores.js";
 
 const replica = (node, more = {}) => ({ node, counts: true, there: true, behind: 0, behindMs: 0, ...more });
 const store = (name, more = {}) => ({ name, state: "serving", served: true, primary: "a", wanted: 1, replicas: [replica("b")], ...more });
 const worker = (node, more = {}) => ({ node, live: true, leaving: false, freeBytes: 2 ** 35, ...more });
 const view = (partitions, more = {}) => ({ leader: "m", settled: true, partitions, localStores: [], workers: [worker("a"), worker("b")], ...more });
-const summary = (data, reported) => dataTroubles({ data }, reported).map(trouble => [trouble.level, trouble.text]);
 
 test("healthy data has no problems, also while it moves", () => {
   const data = view([store("fleet/0", { move: "moving the primary from a to b" }), store("fleet/1", { move: "moving the primary from a to b" })]);
-  assert.deepEqual([summary(data), problems(data)], [[], []]);
+  assert.deepEqual(problems(data), []);
   assert.deepEqual(moves(data), ["Partitions 0, 1: moving the primary from a to b"]);
 });
 
@@ -20,20 +19,16 @@ test("a store that is not served is never only a fact", () => {
   for (const state of ["restoring", "waiting", "broken", "unknown", "a state of a later version"]) {
     for (const settled of [true, false]) {
       for (const data of [view([store("fleet/0", { state })], { settled }), view([], { settled, localStores: [store("a", { state })], workers: [] })]) {
-        assert.ok(summary(data)[0][0] > Level.fact, state);
+        assert.ok(problems(data)[0].level > Level.fact, state);
         assert.ok(problems(data)[0].action, state);
       }
     }
   }
 });
 
-test("a view that is missing or stale is a warning", () =>
-  assert.deepEqual(dataTroubles({ data: view([]), why: "No leader." }), [{ level: Level.warning, text: "The state of the data is unknown: No leader" }]));
-
 test("partitions with the same problem share one line", () => {
   const lost = number => store(`fleet/${number}`, { state: "waiting", primary: "c", problem: `no copy of fleet/${number} answers`, replicas: [] });
   const data = view(Array.from({ length: 256 }, (_, number) => number < 100 ? lost(number) : store(`fleet/${number}`)));
-  assert.deepEqual(summary(data), [[Level.trouble, "100 of 256 partitions are unavailable"]]);
   assert.deepEqual(problems(data), [{
     level: Level.trouble, text: "Partitions 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11 and 88 more are unavailable", why: "no copy of fleet/N answers", action: "Start c again",
   }]);
@@ -51,14 +46,9 @@ test("missing replicas are only a fact with a single worker", () => {
   assert.deepEqual([problem.level, problem.action], [Level.fact, "Add a worker"]);
 });
 
-test("the summary does not repeat what a server reports, unless the leader knows worse", () => {
-  const data = view([], { localStores: [store("a", { state: "waiting" })] });
-  assert.deepEqual(summary(data, [{ store: "a", level: Level.trouble }]), []);
-  assert.deepEqual(summary(data, [{ store: "a", level: Level.warning }]), [[Level.trouble, "Local store a is unavailable"]]);
-});
-
 test("a nearly full disk is a warning, and an unknown one is not", () => assert.deepEqual(
-  summary(view([], { workers: [worker("a", { freeBytes: 2 ** 29 }), worker("b", { freeBytes: undefined })] })), [[Level.warning, "a has only 512 MiB of free disk"]]));
+  problems(view([], { workers: [worker("a", { freeBytes: 2 ** 29 }), worker("b", { freeBytes: undefined })] })).map(({ level, text }) => [level, text]),
+  [[Level.warning, "a has only 512 MiB of free disk"]]));
 
 test("each worker has its stores and its longest lag, and a lost worker with data comes first", () => {
   const slow = replica("b", { counts: false, behind: 9000, behindMs: 3000 });

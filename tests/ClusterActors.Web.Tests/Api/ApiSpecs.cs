@@ -56,6 +56,8 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"dance"}""", 400, "bad-request", "command must be add-workers, ")]
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"add-workers","count":"2"}""", 400, "bad-request", "count must be a whole number from 1 to ")]
     [InlineData("/api/v1/servers/node-1/commands", """{"command":"add-workers","count":5000}""", 400, "out-of-range", "")]
+    [InlineData("/api/v1/servers/node-1/commands", """{"command":"exchange","to":"b"}""", 400, "bad-request", "exactly one of content, prefix and keys ")]
+    [InlineData("/api/v1/servers/node-1/commands", """{"command":"exchange","to":"b","keys":"a,,b"}""", 400, "bad-request", "keys contains ")]
     [InlineData("/api/v1/servers/nobody/commands", """{"command":"drain"}""", 404, "unknown-node", "")]
     [InlineData("/api/v1/servers/node-1/disconnect", "{}", 400, "bad-request", "client, address or user must be present")]
     [InlineData("/api/v1/servers/node-1/disconnect", """{"client":7}""", 404, "unknown-client", "")]
@@ -68,6 +70,33 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
         var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
         Assert.Equal((status, code), ((int)response.StatusCode, problem.GetProperty("code").GetString()));
         Assert.StartsWith(beginning, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_error_does_not_name_the_parameter_of_a_method()
+    {
+        using var search = await shared.Node.SendAsync("GET", "/api/v1/servers/node-1/clients?address=nowhere");
+        using var allocation = await shared.Node.SendAsync("POST", "/api/v1/allocations", """{"key":""}""");
+
+        Assert.EndsWith("must be an IP address without a port.\"}", await search.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.EndsWith("not 0.\"}", await allocation.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_standalone_server_lists_and_disconnects_its_clients()
+    {
+        await using var node = await WebNode.StartAsync("clustersSwitch=0");
+        using var client = new ClientWebSocket();
+        await client.ConnectAsync(new Uri($"ws://127.0.0.1:{await node.BusinessPortAsync()}/"), default);
+        await client.SendAsync("hello"u8.ToArray(), WebSocketMessageType.Text, true, default);
+        await client.ReceiveAsync(new byte[256], default).WaitAsync(Eventually.Limit);
+
+        var id = Assert.Single((await GetAsync(node, "/api/v1/servers/node-1/clients")).GetProperty("clients").EnumerateArray()).GetProperty("id");
+        using var misdirected = await node.SendAsync("POST", "/api/v1/servers/other/disconnect", $$"""{"client":{{id}}}""");
+        using var done = await node.SendAsync("POST", "/api/v1/servers/node-1/disconnect", $$"""{"client":{{id}}}""");
+
+        Assert.Equal((HttpStatusCode.NotFound, HttpStatusCode.OK), (misdirected.StatusCode, done.StatusCode));
+        Assert.Equal(WebSocketCloseStatus.PolicyViolation, (await client.ReceiveAsync(new byte[256], default).WaitAsync(Eventually.Limit)).CloseStatus);
     }
 
     [Fact]
@@ -90,7 +119,7 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     }
 
     [Fact]
-    public async Task A_standalone_server_lists_itself_and_rejects_commands()
+    public async Task A_standalone_server_lists_itself_and_rejects_a_drain()
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0", "clustersServer=127.0.0.1:1");
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Api;
@@ -21,7 +22,7 @@ public sealed class EventAccessSpecs
                 $"security.secretFile=\"{files.Write("secret", "secret-of-the-servers")}\"",
                 $"security.viewerSecretFile=\"{files.Write("viewers", Viewer)}\"",
             ],
-            []);
+            ["security.anonymousView=on"]);
 
         // Both listeners are served from the same snapshots.
         using var viewer = await OpenStreamAsync(node, Viewer);
@@ -45,7 +46,7 @@ public sealed class EventAccessSpecs
     [Fact]
     public void A_redacted_snapshot_names_only_the_servers_that_shut_down_gracefully()
     {
-        var view = new ViewReply(0, null, 0, "manager", [])
+        var view = new ViewReply(3, null, 0, "manager", [Server("stopped", ServerState.Gone), Server("crashed", ServerState.Gone), Server("restarted", ServerState.Up)])
         {
             Events =
             [
@@ -58,11 +59,13 @@ public sealed class EventAccessSpecs
             ],
         };
 
-        var snapshot = FleetSnapshot.Of(view);
+        var snapshot = FleetSnapshot.Of(view, FleetHealth.Of(view));
 
         Assert.Contains("10.0.0.7", snapshot.Full, StringComparison.Ordinal);
         Assert.DoesNotContain("10.0.0.7", snapshot.Redacted, StringComparison.Ordinal);
         Assert.EndsWith("\"left\":[\"stopped\"]}\n\n", snapshot.Redacted, StringComparison.Ordinal);
+
+        static ServerView Server(string node, ServerState state) => new(node, state, "127.0.0.1", 1, 1, 0, new ServerReport());
     }
 
     private static async Task<StreamReader> OpenStreamAsync(WebNode node, string? secret)

@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ClusterActors.Client;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -63,6 +64,7 @@ public sealed class OpenApiSpecs
             ("post", Commands, """{"command":"add-workers","count":1,"seq":"first"}""", 200, "before"),
             ("post", Commands, $$"""{"command":"open-port","port":{{FreePort.Next()}}}""", 200, "after"),
             ("post", Commands, """{"command":"add-workers","count":5000}""", 400, "detail"),
+            ("post", Commands, """{"command":"exchange","to":"nobody","prefix":"","position":"007"}""", 200, "entries"),
             ("post", Commands, """{"command":"drain"}""", 200, "clients"),
             ("post", Commands, """{"command":"drain","over":60}""", 200, "after"),
             ("post", Commands, """{"command":"stop-moving"}""", 200, "after"),
@@ -93,7 +95,8 @@ public sealed class OpenApiSpecs
         var origin = Filled(new OriginView("a", OriginState.Degraded) { Acks = AckLevel.One, Copies = [new("b", true, 1, 1, true)] });
         var report = Filled(new ServerReport { Ports = [1], Urls = ["ws://a/"], Leases = ["x"], Origins = [origin], Events = [happened] });
         var server = Filled(new ServerView("a", ServerState.Up, "127.0.0.1", 1, 1, 0, report) { Member = MemberState.Up, Notes = ["a: b"] });
-        var snapshot = FleetSnapshot.Of(Filled(new ViewReply(1, "a", 1, "a", [server]) { Voters = [Filled(new VoterView("a:1"))], Events = [happened] }));
+        var view = Filled(new ViewReply(1, "a", 1, "a", [server]) { Voters = [Filled(new VoterView("a:1"))], Events = [happened] });
+        var snapshot = FleetSnapshot.Of(view, FleetHealth.Of(view));
         var (full, redacted) = (snapshot.Full.Split("data: ")[1], snapshot.Redacted.Split("data: ")[1]);
 
         Assert.Empty(Errors(document, schema, full));

@@ -89,7 +89,7 @@ internal static class RolloutRules
         (Find(view, node.Name)?.State, view.Voters.FirstOrDefault(voter => (voter.Node ?? voter.Address) == node.Name)) switch
         {
             (null, _) when node.IsWorker => "does not report",
-            ({ } and not ServerState.Up, _) => $"is {ServerRow.WordOf(Find(view, node.Name)!)}",
+            ({ } and not ServerState.Up, _) => $"is {FleetServer.WordOf(Find(view, node.Name)!)}",
             (_, { Linked: false }) => "is unreachable",
             (_, { Admitted: false }) => "is not admitted as a voter",
             (_, { Silent: > 0 }) => "does not vote yet",

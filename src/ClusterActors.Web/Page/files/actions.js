@@ -1,12 +1,16 @@
 // The actions on a server. Each dialog also shows the equivalent command line.
 import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, post } from "./api.js";
+import { exchangeAction } from "./exchange.js";
 import { count, isLost, Level } from "./fleet.js";
 
 const path = (node, rest) => `servers/${encodeURIComponent(node)}/${rest}`;
 const sendCommand = (node, command) => post(path(node, "commands"), command);
 const quoted = text => /^[\w.:@%+/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
-const integerField = (name, title, value) => ({ name, title, type: "number", min: 1, step: 1, value, required: true });
+const integerField = (name, title, value, max = 65535) => ({ name, title, type: "number", min: 1, max, step: 1, value, required: true });
+
+// A move takes at most a week.
+const secondsField = integerField("over", "Seconds", 60, 604800);
 
 const roomBeside = (server, rows) => rows.filter(other => other.isWorker && other.state === "up" && other !== server)
   .reduce((room, other) => room + (other.maxClientCount ?? Infinity) - other.clientCount, 0);
@@ -24,7 +28,7 @@ const actions = [
   {
     name: "move", title: "Move clients", applies: server => server.movable != null && server.clientCount > 0,
     explain: "Drains this server, and closes its clients gradually so that they reconnect to other workers.",
-    fields: [integerField("over", "Seconds", 60)],
+    fields: [secondsField],
     warning: (server, _, rows) => roomBeside(server, rows) < server?.clientCount && "The other workers do not have room for these clients.",
     line: (node, { over }) => `drain ${node} --over ${over}s`, send: (node, { over }) => sendCommand(node, { command: "drain", over: Number(over) }),
     describe: reply => `Moving ${count(Number(reply.after), "client")}.`,
@@ -45,8 +49,9 @@ const actions = [
     line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, count: Number(value) }),
   },
   {
-    name: "ports", title: "Ports", explain: "The ports that clients connect to. Closing a port keeps its existing connections.",
-    fields: [{ name: "what", title: "Action", options: [["open-port", "open"], ["close-port", "close"]] }, { ...integerField("value", "Port"), max: 65535 }],
+    name: "ports", title: "Ports", applies: server => !server.isApplication,
+    explain: "The ports that clients connect to. Closing a port keeps its existing connections.",
+    fields: [{ name: "what", title: "Action", options: [["open-port", "open"], ["close-port", "close"]] }, integerField("value", "Port")],
     warning: (_, { what }) => what === "close-port" && "Clients that know only this port will not be able to connect.",
     line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, port: Number(value) }),
   },
@@ -55,6 +60,7 @@ const actions = [
     explain: "Compares the replicas with the primary and repairs them. Clients are not interrupted.",
     line: node => `backup scrub ${node}`, send: node => sendCommand(node, { command: "scrub" }),
   },
+  exchangeAction(sendCommand, quoted),
   {
     name: "handover", title: "Make leader", isFor: server => server.role !== 1,
     explain: "Makes this server the leader of the fleet. Clients are not affected. With fewer than three voters, it still needs the vote of the old leader.",
@@ -64,72 +70,86 @@ const actions = [
 
 const clientList = { name: "clients", title: "Clients", isClientList: true };
 
-/** The actions on the whole fleet. */
-export const fleetActions = [
-  { ...clientList, title: "Find clients" },
-  {
-    name: "rebalance", title: "Rebalance", explain: "Closes the surplus clients of the fullest workers gradually, so that they reconnect to the emptiest.",
-    fields: [integerField("over", "Seconds", 60), { ...integerField("within", "Allowed distance from a worker's share, in %", 10), max: 100 }],
-    line: (_, { over, within }) => `rebalance --over ${over}s --within ${within}%`,
-    send: (_, { over, within }) => post("rebalance", { over: Number(over), within: Number(within) }),
-    describe: ({ balanced, shares }) => {
-      const moves = shares.reduce((sum, worker) => sum + worker.move, 0);
-      return balanced ? "The workers are already balanced." : moves > 0 ? `Moving ${count(moves, "client")}.`
-        : "No client can move. A client stays if it has a key or an origin, or did not ask a manager.";
-    },
+const findClients = { ...clientList, title: "Find clients" };
+
+const rebalance = {
+  name: "rebalance", title: "Rebalance", explain: "Closes the surplus clients of the fullest workers gradually, so that they reconnect to the emptiest.",
+  fields: [secondsField, integerField("within", "Allowed distance from a worker's share, in %", 10, 100)],
+  line: (_, { over, within }) => `rebalance --over ${over}s --within ${within}%`,
+  send: (_, { over, within }) => post("rebalance", { over: Number(over), within: Number(within) }),
+  describe: ({ balanced, shares }) => {
+    const moves = shares.reduce((sum, worker) => sum + worker.move, 0);
+    return balanced ? "The workers are already balanced." : moves > 0 ? `Moving ${count(moves, "client")}.`
+      : "No client can move. A client stays if it has a key or an origin, or did not ask a manager.";
   },
-];
+};
+
+/** Returns the actions on the whole fleet. */
+export const fleetActions = isStandalone => isStandalone ? [findClients] : [findClients, rebalance];
 
 /** Returns the actions that apply to a server in its current state. */
-export const actionsFor = server => server.state === "gone" || server.state === "unreachable" ? []
+export const actionsFor = (server, rows, isStandalone) => isLost(server) ? []
+  : isStandalone ? [clientList]
   : [
-    ...actions.filter(action => (action.isFor ? action.isFor(server) : server.isWorker) && (action.applies?.(server) ?? true)),
+    ...actions.filter(action => (action.isFor ? action.isFor(server) : server.isWorker) && (action.applies?.(server, rows) ?? true)),
     ...(server.isWorker ? [clientList] : []),
   ];
 
 /** The dialog of an action. */
-export function ActionDialog({ action, node, rows, onEnd }) {
+export function ActionDialog({ action, node, rows, isStandalone, onEnd }) {
   const dialog = useRef();
   useEffect(() => dialog.current.showModal(), []);
   return html`<dialog ref=${dialog} onClose=${onEnd} aria-labelledby="act">
-    ${action.isClientList ? html`<${Clients} node=${node} rows=${rows} onEnd=${onEnd}/>` : html`<${CommandForm} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
+    ${action.isClientList ? html`<${Clients} node=${node} rows=${rows} isStandalone=${isStandalone} onEnd=${onEnd}/>` : html`<${CommandForm} action=${action} node=${node} rows=${rows} onEnd=${onEnd}/>`}
   </dialog>`;
 }
 
 function CommandForm({ action, node, rows, onEnd }) {
-  const [values, setValues] = useState(Object.fromEntries((action.fields ?? []).map(field => [field.name, field.options?.[0][0] ?? field.value ?? ""])));
+  const fieldsFor = values => typeof action.fields === "function" ? action.fields(node, rows, values) : action.fields;
+  const [values, setValues] = useState(() => Object.fromEntries((fieldsFor({}) ?? []).map(field => [field.name, field.options?.[0]?.[0] ?? field.value ?? ""])));
   const [notice, setNotice] = useState();
   const [isBusy, setIsBusy] = useState(false);
   const [isConfirming, setIsConfirming] = useState(false);
+  const form = useRef();
+  const fields = fieldsFor(values);
   const server = rows.find(row => row.node === node);
   const warning = action.warning?.(server, values, rows);
-  const chosen = action.fields?.[0].options?.find(([value]) => value === values.what)?.[1];
-  const verb = chosen ? chosen[0].toUpperCase() + chosen.slice(1) : action.title;
+  const chosen = fields?.[0].options?.find(([value]) => value === values.what)?.[1];
+  const verb = action.verb ?? (chosen ? chosen[0].toUpperCase() + chosen.slice(1) : action.title);
   const change = (name, value) => {
     setValues(values => ({ ...values, [name]: value }));
     setIsConfirming(false);
+    setNotice();
+  };
+
+  // Returns whether the dialog is still open.
+  const report = text => {
+    setNotice({ level: Level.fact, text });
+    return Boolean(form.current);
   };
   const send = async event => {
     event.preventDefault();
+    setNotice();
     if (warning && !isConfirming) {
       setIsConfirming(true);
       return;
     }
 
     setIsBusy(true);
+    setIsConfirming(false);
     try {
-      setNotice({ level: Level.fact, text: (action.describe ?? describeResult)(await action.send(node, values), action) });
+      const reply = await action.send(node, values, report);
+      setNotice({ level: action.level?.(reply) ?? Level.fact, text: (action.describe ?? describeResult)(reply, action, values) });
     } catch (error) {
       setNotice({ level: Level.trouble, text: error.message });
     }
 
     setIsBusy(false);
-    setIsConfirming(false);
   };
-  return html`<form onSubmit=${send}>
+  return html`<form ref=${form} onSubmit=${send}>
     <h2 id="act">${action.title}${node && `: ${node}`}</h2>
     <p>${action.explain}</p>
-    ${action.fields && html`<div class="fields">${action.fields.map(field => html`<label>${field.title}${field.options
+    ${fields && html`<div class="fields">${fields.map(field => html`<label>${field.title}${field.options
       ? html`<select value=${values[field.name]} onChange=${event => change(field.name, event.target.value)}>${field.options.map(([value, title]) => html`<option value=${value}>${title}</option>`)}</select>`
       : html`<input ...${field} title="" value=${values[field.name]} onInput=${event => change(field.name, event.target.value)}/>`}</label>`)}</div>`}
     <p class="quiet">Command line: <code>clusteractors ${action.line(node && quoted(node), values)}</code></p>
@@ -159,32 +179,38 @@ async function search(nodes, filter) {
   return found;
 }
 
+/** The server searches by IP address, but the list shows each with its port: 10.0.0.7:50123 or [::1]:50123. */
+const withoutPort = address => address.replace(/^(?:([\d.]+)|\[(.+)\]):\d+$/, "$1$2");
+
 /** The clients of one worker, or without a node those of the fleet. */
-function Clients({ node, rows, onEnd }) {
+function Clients({ node, rows, isStandalone, onEnd }) {
   const [found, setFound] = useState();
   const [notice, setNotice] = useState();
   const [selected, setSelected] = useState();
   const form = useRef();
-  const find = async event => {
-    event?.preventDefault();
-    const filter = new URLSearchParams([...new FormData(form.current)].filter(([, value]) => value.trim()));
+  const find = async outcome => {
+    const { address, user } = form.current.elements;
+    address.value = withoutPort(address.value.trim());
+    user.value = user.value.trim();
+    const filter = new URLSearchParams([...new FormData(form.current)].filter(([, value]) => value));
     if (!node && filter.size === 0) return setNotice({ level: Level.warning, text: "Enter an address or a user." });
     const result = await search(node ? [node] : rows.filter(server => server.isWorker && !isLost(server)).map(server => server.node), filter);
     setFound(result);
-    setNotice(result.errors.length > 0 ? { level: Level.trouble, text: result.errors.join(" ") } : undefined);
+    setNotice(result.errors.length > 0 ? { level: Level.trouble, text: [outcome?.text, ...result.errors].filter(Boolean).join(" ") } : outcome);
   };
   const close = async client => {
     try {
       await post(path(client.node, "disconnect"), { client: client.id });
-      setNotice({ level: Level.fact, text: `Disconnected ${client.user ?? client.address}.` });
+      const outcome = { level: Level.fact, text: `Disconnected ${client.user ?? client.address}.` };
+      setNotice(outcome);
       setSelected();
-      await find();
+      if (form.current) await find(outcome);
     } catch (error) {
       setNotice({ level: Level.trouble, text: error.message });
     }
   };
   useEffect(() => void (node && find()), []);
-  return html`<form ref=${form} onSubmit=${find}>
+  return html`<form ref=${form} onSubmit=${event => (event.preventDefault(), find())}>
     <h2 id="act">Clients of ${node ?? "all workers"}</h2>
     <div class="fields">
       <label>Address<input name="address" placeholder="any"/></label>
@@ -197,9 +223,9 @@ function Clients({ node, rows, onEnd }) {
       <tbody>${found.clients.map(client => html`<tr key=${`${client.node} ${client.id}`}>${!node && html`<td>${client.node}</td>`}<td>${client.address}</td><td>${client.user ?? "–"}</td>
         <td class="right">${selected === client
           ? html`<button type="button" class="danger" onClick=${() => close(client)}>Yes, disconnect</button>`
-          : html`<button type="button" onClick=${() => setSelected(client)}>Disconnect …</button>`}</td></tr>`)}</tbody>
+          : html`<button type="button" onClick=${() => (setSelected(client), setNotice())}>Disconnect …</button>`}</td></tr>`)}</tbody>
     </table></div>`}
-    <p class="quiet">Command line: <code>clusteractors clients ${quoted(selected?.node ?? node ?? "NODE")}</code> and <code>clusteractors disconnect ${quoted(selected?.node ?? node ?? "NODE")} ${selected?.id ?? "CLIENT"}</code></p>
+    ${!isStandalone && html`<p class="quiet">Command line: <code>clusteractors clients ${quoted(selected?.node ?? node ?? "NODE")}</code> and <code>clusteractors disconnect ${quoted(selected?.node ?? node ?? "NODE")} ${selected?.id ?? "CLIENT"}</code></p>`}
     ${notice && html`<p class="notice level-${notice.level}" role="status">${notice.text}</p>`}
     <div class="row"><button type="button" onClick=${onEnd}>Done</button></div>
   </form>`;

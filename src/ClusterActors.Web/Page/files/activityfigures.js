@@ -23,9 +23,6 @@ export const isCurrent = error => error.lastAgoMs < minuteMs;
 export const levelOfCalls = ({ errors, count: calls }) =>
   errors >= manyErrors && errors >= calls * largeShare ? Level.trouble : errors > 0 ? Level.warning : Level.fact;
 
-/** Whether a worker serves clients on its own port. The hubs of a web application do not run as a handler. */
-export const runsHandler = rows => rows.some(server => server.isWorker && (server.ports?.length > 0 || server.port > 0));
-
 /** Returns the methods of all hubs: the failing ones first, then the slow ones, then those in use. */
 export function hubMethods(activity) {
   const rank = ({ calls, streams }) => calls.errors > 0 ? 0 : isSlow(calls) ? 1 : calls.count + streams > 0 ? 2 : 3;

@@ -10,17 +10,28 @@ export class ApiError extends Error {
   }
 }
 
+const denials = new EventTarget();
+
+/** Calls a function whenever the server denies access. Returns a function that unsubscribes. */
+export function onDenied(listener) {
+  denials.addEventListener("denied", listener);
+  return () => denials.removeEventListener("denied", listener);
+}
+
 async function request(method, path, body) {
   let response;
   try {
     response = await fetch(new URL(path, root), {
-      method, headers: body === undefined ? {} : { "Content-Type": "application/json" },
+      method, redirect: "manual", headers: body === undefined ? {} : { "Content-Type": "application/json" },
       body: body === undefined ? undefined : JSON.stringify(body),
     });
   } catch {
     throw new ApiError(0, "The dashboard server is not responding.");
   }
 
+  // The API never redirects. A login in front of it does, to its sign-in page.
+  const status = response.type === "opaqueredirect" ? 401 : response.status;
+  if ((status === 401 || status === 403) && path !== "session") denials.dispatchEvent(new Event("denied"));
   const text = await response.text();
   let content;
   try {
@@ -29,7 +40,7 @@ async function request(method, path, body) {
     // A proxy may reply with its own HTML page.
   }
 
-  if (!response.ok) throw new ApiError(response.status, content?.detail ?? content?.title ?? `The server returned status ${response.status}.`);
+  if (!response.ok) throw new ApiError(status, content?.detail ?? content?.title ?? `The server returned status ${status}.`);
   return content;
 }
 
@@ -40,26 +51,36 @@ export const remove = path => request("DELETE", path);
 /**
  * Subscribes to the fleet, and reconnects when the connection is lost.
  * @param onFleet Called with each view.
- * @param onState Called with "open", with "lost" after 4 s of silence, or with "unknown" and a reason if no manager replies.
+ * @param onState Called with "open", with "lost" or "old" after 4 s without a usable view, or with "unknown" and a reason if no manager replies.
  * @param onFailure Called with the error if a view cannot be read or applied.
+ * @param onChange Called when a stream opens or ends. The server checks the session for each stream, and ends the stream with it.
  * @returns A function that unsubscribes.
  */
-export function watch(onFleet, onState, onFailure) {
-  let source, silence;
-  let ended = false;
+export function watch(onFleet, onState, onFailure, onChange) {
+  let source, silence, retry, isOld;
 
   // A hung server keeps its connection open but sends nothing.
   const resetSilence = () => {
     clearTimeout(silence);
-    silence = setTimeout(() => onState("lost"), 4000);
+    silence = setTimeout(() => onState(isOld ? "old" : "lost"), 4000);
   };
   const open = () => {
     source = new EventSource(new URL("stream", root));
     source.addEventListener("fleet", event => {
-      resetSilence();
-      onState("open");
       try {
-        onFleet(JSON.parse(event.data));
+        const fleet = JSON.parse(event.data);
+
+        // During an upgrade, a load balancer can choose an instance that does not judge the fleet yet. The next one may.
+        isOld = !fleet.health;
+        if (isOld) {
+          source.close();
+          retry = setTimeout(open, 500);
+          return;
+        }
+
+        resetSilence();
+        onState("open");
+        onFleet(fleet);
       } catch (error) {
         onFailure(error);
       }
@@ -69,13 +90,18 @@ export function watch(onFleet, onState, onFailure) {
       onState("unknown", JSON.parse(event.data).detail);
     });
 
-    // The browser reconnects by itself, except after an error response.
-    source.onerror = () => source.readyState === EventSource.CLOSED && !ended && setTimeout(open, 2000);
+    source.onopen = onChange;
+    source.onerror = () => {
+      onChange();
+
+      // The browser reconnects by itself, except after an error response.
+      if (source.readyState === EventSource.CLOSED) retry = setTimeout(open, 2000);
+    };
   };
   resetSilence();
   open();
   return () => {
-    ended = true;
+    clearTimeout(retry);
     clearTimeout(silence);
     source.close();
   };

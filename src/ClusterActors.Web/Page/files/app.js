@@ -1,13 +1,13 @@
 // The dashboard: a status summary, the application's hubs, rooms and jobs, and the fleet that runs them.
 import { html, render, useEffect, useRef, useState } from "./lib/preact.js";
 import { ActionDialog } from "./actions.js";
-import { activityTroubles, missingReports, runsHandler } from "./activityfigures.js";
-import { get, remove, watch } from "./api.js";
+import { activityTroubles, missingReports } from "./activityfigures.js";
+import { get, watch } from "./api.js";
 import { Data, useData } from "./data.js";
 import { Errors } from "./errors.js";
 import { Events } from "./events.js";
 import { Guarded } from "./guarded.js";
-import { count, isStandalone, Level, otherDashboards, rates, servers, totals, troubles } from "./fleet.js";
+import { count, isStandalone, Level, otherDashboards, rates, runsHandler, servers, totals, troubles } from "./fleet.js";
 import { History, ranges } from "./history.js";
 import { Hubs } from "./hubs.js";
 import { jobTroubles } from "./jobfigures.js";
@@ -21,37 +21,41 @@ import { RoomDialog } from "./room.js";
 import { roomTroubles } from "./roomfigures.js";
 import { hasRooms, Rooms, useRooms } from "./rooms.js";
 import { clientsTitle, Servers, Totals } from "./servers.js";
-import { SignIn } from "./signin.js";
-import { dataTroubles } from "./stores.js";
+import { useSession } from "./session.js";
+import { ExternalSignIn, SignIn } from "./signin.js";
 import { Summary } from "./summary.js";
 
 // Commands and leader changes are marked in the plots, because they explain changes in load.
 const marked = ["command", "authority", "no-authority"];
 
+const waitingTexts = { open: "Loading …", lost: "The dashboard server is not responding.", old: "The dashboard server runs an older version than this page. Reload the page." };
+
 function Page({ onFailure }) {
-  const [session, setSession] = useState();
+  const { session, hasEnded, losses, why, check, signOut } = useSession();
+  useEffect(() => {
+    if (session && !session.maySee) document.title = "Sign in to ClusterActors";
+  }, [session]);
+  if (!session) return html`<p class="quiet" role="status">${why ?? "Loading …"}</p>`;
+  if (session.isExternal) return html`<${ExternalSignIn}/>`;
+  if (!session.maySee) return html`<${SignIn} hasEnded=${hasEnded} onDone=${check}/>`;
+
+  // The key discards everything that the page has loaded with rights that the user no longer has.
+  return html`<${Dashboard} key=${losses} session=${session} hasEnded=${hasEnded} onSession=${check} onSignOut=${signOut} onFailure=${onFailure}/>`;
+}
+
+function Dashboard({ session, hasEnded, onSession, onSignOut, onFailure }) {
   const [fleet, setFleet] = useState();
   const [link, setLink] = useState({ state: "open" });
   const [action, setAction] = useState();
   const [room, setRoom] = useState();
   const [range, setRange] = useState(ranges.at(-1)[0]);
   const isDark = useIsDark();
-  const stored = useData(session?.maySee);
-  const { reply: activity, why } = usePoll(session?.maySee && "activity");
-  const rooms = useRooms(session?.maySee, activity);
+  const stored = useData();
+  const { reply: activity, why } = usePoll("activity");
+  const rooms = useRooms(activity);
   const known = useRef({ rates: new Map(), history: new History() });
 
-  const loadSession = async () => {
-    try {
-      setSession(await get("session"));
-    } catch (error) {
-      setLink({ state: "lost", why: error.message });
-      setTimeout(loadSession, 3000);
-    }
-  };
-  useEffect(() => void loadSession(), []);
   useEffect(() => {
-    if (!session?.maySee) return;
     const loadHistory = () => get("history").then(history => (known.current.history = new History(history)), () => {});
     const onView = view => {
       const { at, view: before, rates: earlier, history } = known.current;
@@ -62,15 +66,15 @@ function Page({ onFailure }) {
       setFleet(view);
     };
     loadHistory();
-    return watch(onView, (state, why) => setLink(link => link.state === state && link.why === why ? link : { state, why }), onFailure);
+    return watch(onView, (state, why) => setLink(link => link.state === state && link.why === why ? link : { state, why }), onFailure, onSession);
   }, [session]);
 
-  if (session && !session.maySee) return html`<${SignIn} onDone=${loadSession}/>`;
-  if (!fleet) return html`<p class="quiet" role="status">${link.why ?? (link.state === "lost" ? "The dashboard server is not responding." : "Loading …")}</p>`;
+  if (!fleet) return html`<p class="quiet" role="status">${link.why ?? waitingTexts[link.state]}</p>`;
   const rows = servers(fleet, known.current.rates);
   const events = [...(fleet.events ?? [])].sort((one, other) => other.time - one.time);
   const plot = { history: known.current.history, range, events: events.filter(event => marked.includes(event.kind)), isDark };
-  const maySteer = session.maySteer && !isStandalone(fleet);
+  const isStale = link.state !== "open";
+  const maySteer = session.maySteer && !isStale;
   const hasHandler = runsHandler(rows);
   const isApplication = !hasHandler && (session.application || rows.some(server => server.isWorker));
   const hasHubs = activity?.hubs.length > 0;
@@ -81,7 +85,6 @@ function Page({ onFailure }) {
     activity?.projections.length > 0 && ["projections", "Projections"], showsApplication && ["fleet", "Fleet"],
   ];
   const found = staleness(link) ?? troubles(fleet, rows, [
-    ...dataTroubles(stored, rows.flatMap(server => server.troubles)),
     ...activityTroubles(activity),
     ...roomTroubles(rooms.view),
     ...jobTroubles(rooms.view),
@@ -89,28 +92,32 @@ function Page({ onFailure }) {
     ...showsApplication ? missingReports(activity, rows, rooms.view?.silent) : [],
   ]);
   return html`
-    <${Top} session=${session} fleet=${fleet} sections=${sections.filter(Boolean)} onSession=${loadSession}/>
-    <${Summary} found=${found} elsewhere=${link.state === "lost" ? otherDashboards(fleet, session.node) : []} isChecked=${stored.data && (activity || why) && (rooms.view || rooms.why)} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
-    ${showsApplication && html`
-      ${activity && html`<${Overview} ...${panel} rows=${rows} rooms=${rooms}/><${Errors} ...${panel}/>`}
-      ${hasHubs && html`<${Hubs} ...${panel}/>`}
-      <${Rooms} ...${rooms} busiest=${activity?.busiestRooms} isOperator=${session.maySteer} onRoom=${setRoom}/>
-      <${Jobs} rooms=${rooms} isOperator=${session.maySteer}/>
-      ${activity && html`<${Projections} ...${panel}/>`}
-      <h2 id="fleet" class="division">Fleet</h2>`}
-    <${Totals} fleet=${fleet} rows=${rows} isApplication=${isApplication}/>
-    <${Moves} rows=${rows} maySteer=${maySteer}/>
-    <${Servers} rows=${rows} events=${events} maySteer=${maySteer} isApplication=${isApplication} onAct=${setAction}/>
-    <${Plots} plot=${plot} onRange=${setRange} isApplication=${isApplication} hasHandler=${hasHandler}/>
-    <${Data} ...${stored} isStandalone=${isStandalone(fleet)}/>
-    <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
+    <${Top} session=${session} fleet=${fleet} sections=${sections.filter(Boolean)} onSession=${onSession} onSignOut=${onSignOut}/>
+    ${hasEnded && html`<p class="notice level-1 ended" role="alert">Your session has ended. Sign in again to see events and send commands.</p>`}
+    <${Summary} found=${found} elsewhere=${link.state === "lost" ? otherDashboards(fleet, session.node) : []} isChecked=${(activity || why) && (rooms.view || rooms.why)} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
+    <div class="panels ${isStale ? "outdated" : ""}">
+      ${showsApplication && html`
+        ${activity && html`<${Overview} ...${panel} rows=${rows} rooms=${rooms}/><${Errors} ...${panel}/>`}
+        ${hasHubs && html`<${Hubs} ...${panel}/>`}
+        <${Rooms} ...${rooms} busiest=${activity?.busiestRooms} isOperator=${session.maySteer} onRoom=${setRoom}/>
+        <${Jobs} rooms=${rooms} isOperator=${session.maySteer} onRoom=${setRoom}/>
+        ${activity && html`<${Projections} ...${panel}/>`}
+        <h2 id="fleet" class="division">Fleet</h2>`}
+      <${Totals} fleet=${fleet} rows=${rows} isApplication=${isApplication} isStale=${isStale}/>
+      <${Moves} rows=${rows} maySteer=${maySteer}/>
+      <${Servers} rows=${rows} events=${events} maySteer=${maySteer} isStandalone=${isStandalone(fleet)} isApplication=${isApplication} isStale=${isStale} onAct=${setAction}/>
+      <${Plots} plot=${plot} onRange=${setRange} isApplication=${isApplication} hasHandler=${hasHandler}/>
+      <${Data} ...${stored} isStale=${isStale} isStandalone=${isStandalone(fleet)}/>
+      <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
+    </div>
     ${room && html`<${RoomDialog} type=${room.type} id=${room.id} onEnd=${() => setRoom()}/>`}
-    ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} onEnd=${() => setAction()}/>`}`;
+    ${action && html`<${ActionDialog} key=${action.id} ...${action} rows=${rows} isStandalone=${isStandalone(fleet)} onEnd=${() => setAction()}/>`}`;
 }
 
 /** Returns the only problem to report while the whole page is stale. */
 function staleness({ state, why }) {
   if (state === "lost") return [{ level: Level.trouble, text: "The dashboard server is not responding. The data shown is stale" }];
+  if (state === "old") return [{ level: Level.trouble, text: "The dashboard server runs an older version than this page. Reload the page" }];
   if (state === "unknown") return [{ level: Level.trouble, text: `No manager is responding. The data shown is stale. ${why.replace(/\.$/, "")}` }];
 }
 
@@ -141,17 +148,27 @@ function useIsDark() {
   return isDark;
 }
 
-function Top({ session, fleet, sections, onSession }) {
+function Top({ session, fleet, sections, onSession, onSignOut }) {
   const [isSigningIn, setIsSigningIn] = useState(false);
-  const signOut = () => remove("session").then(onSession, onSession);
+
+  // The command "dashboard" has only the rights of the secret with which it was started.
+  const isReadOnly = session.role === 0 && !session.maySteer;
   return html`<header class="top">
     <h1>ClusterActors</h1>
     <nav aria-label="Sections">${sections.map(([id, title]) => html`<a key=${id} href="#${id}">${title}</a>`)}</nav>
     <span class="quiet">as seen by ${fleet.manager}</span>
-    ${session.signedIn && html`<button onClick=${signOut}>Sign out</button>`}
-    ${!session.maySteer && html`<button onClick=${() => setIsSigningIn(true)}>Sign in to send commands</button>`}
+    ${session.signedIn && html`<button onClick=${onSignOut}>Sign out</button>`}
+    ${isReadOnly && html`<span class="quiet">read-only, because it was started with --viewer</span>`}
+    ${!session.maySteer && !isReadOnly && html`<button onClick=${() => setIsSigningIn(true)}>Sign in to send commands</button>`}
     ${isSigningIn && html`<${SignIn} isDialog onDone=${() => (setIsSigningIn(false), onSession())} onEnd=${() => setIsSigningIn(false)}/>`}
   </header>`;
 }
+
+// The second click of a double click would repeat a command, or confirm the question that the first one has raised.
+addEventListener("click", event => {
+  if (event.detail < 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
 
 render(html`<${Guarded} page=${Page}/>`, document.querySelector("#page"));

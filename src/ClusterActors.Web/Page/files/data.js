@@ -2,6 +2,7 @@
 import { html, useState } from "./lib/preact.js";
 import { bytes, count, Level, number, signs } from "./fleet.js";
 import { usePoll } from "./poll.js";
+import { StateCell } from "./servers.js";
 import { allStores, backupAge, describeLag, describeReplica, holders, levelOf, levelOfHeld, moves, partitionOf, problems } from "./stores.js";
 
 const maxLines = 5;
@@ -10,13 +11,14 @@ const maxLines = 5;
 const maxNumbered = 32;
 
 /** Polls the data view. Returns the last one as "data", and "why" while it is stale. Both are undefined at first. */
-export function useData(isAllowed) {
+export function useData() {
   // Without a leader, the request waits for an election.
-  const { reply: data, why } = usePoll(isAllowed && "data", { silence: "The leader is not responding." });
+  const { reply: data, why } = usePoll("data", { silence: "The leader is not responding." });
   return { data, why };
 }
 
-export function Data({ data, why, isStandalone }) {
+export function Data({ data, why: ownWhy, isStale, isStandalone }) {
+  const why = ownWhy || isStale;
   const [open, setOpen] = useState();
   if (data?.schema) return html`<${Database} data=${data} why=${why}/>`;
   if (!data || allStores(data).length === 0) return null;
@@ -37,7 +39,7 @@ export function Data({ data, why, isStandalone }) {
     <table class="fleet">
       <thead><tr><th>Worker</th><th>State</th><th>Holds</th><th class="right">Replica lag</th><th class="right">Free disk</th></tr></thead>
       <tbody>${holders(data).map(row => html`
-        <${Holder} key=${row.node} row=${row} data=${data} isOpen=${open === row.node} onToggle=${() => setOpen(open === row.node ? undefined : row.node)}/>
+        <${Holder} key=${row.node} row=${row} data=${data} isStale=${why} isOpen=${open === row.node} onToggle=${() => setOpen(open === row.node ? undefined : row.node)}/>
         ${open === row.node && html`<${Held} key=${`${row.node} `} row=${row} data=${data}/>`}`)}
       </tbody>
     </table>
@@ -72,7 +74,7 @@ const Problem = ({ level, text, why, action }) => html`<li class="notice ${level
   ${action && html`<p><b>Action: </b>${withCode(action)}</p>`}
 </li>`;
 
-function Holder({ row, data, isOpen, onToggle }) {
+function Holder({ row, data, isStale, isOpen, onToggle }) {
   const primaries = row.partitions.filter(held => !held.replica).length;
   const local = row.localStores.filter(held => !held.replica).length;
   const words = [
@@ -83,7 +85,7 @@ function Holder({ row, data, isOpen, onToggle }) {
   const isNumbered = data.partitions.length <= maxNumbered;
   return html`<tr class="server">
     <td><button class="plain name" aria-expanded=${isOpen} onClick=${onToggle}>${row.node}</button></td>
-    <td class="state level-${row.level}"><span aria-hidden="true">${signs[row.level]}</span> ${row.state}</td>
+    <${StateCell} level=${row.level} sign=${signs[row.level]} text=${row.state} isStale=${isStale}/>
     <td class="holds number">${words.join(" · ") || "nothing"}
       <div class="marks ${isNumbered ? "numbered" : ""}" aria-hidden="true">${row.partitions.map(held => html`
         <i class="${held.replica ? "replica" : "primary"} mark-${levelOfHeld(held, data)} ${held.store.move ? "moving" : ""}"

@@ -1,6 +1,7 @@
 // The jobs panel: the schedules, and for operators the jobs page by page, with the orders that apply to each.
 import { html, useState } from "./lib/preact.js";
 import { post } from "./api.js";
+import { useFailure } from "./failure.js";
 import { number } from "./fleet.js";
 import { ordersFor, setAsideCount, showsWork, since, stateText, timeText, until } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
@@ -19,27 +20,27 @@ const questions = {
 };
 
 /** @param rooms The result of useRooms, which has what viewers may see. */
-export function Jobs({ rooms, isOperator }) {
+export function Jobs({ rooms, isOperator, onRoom }) {
   const { view } = rooms;
   if (!view || view.hosts.length === 0) return null;
-  if (isOperator) return html`<${Controls} rooms=${rooms}/>`;
+  if (isOperator) return html`<${Controls} rooms=${rooms} onRoom=${onRoom}/>`;
   return html`<section id="jobs" class="card data jobs ${rooms.why ? "stale" : ""}">
     <header><h2>Jobs and schedules</h2><span class="quiet">Sign in as an operator to see the jobs.</span></header>
     <${Schedules} schedules=${view.schedules}/>
   </section>`;
 }
 
-function Controls({ rooms }) {
+function Controls({ rooms, onRoom }) {
   // Each page is known by its value of "after".
   const [{ state, pages }, setPlace] = useState({ state: "", pages: [""] });
   const [isBusy, setIsBusy] = useState(false);
-  const [failure, setFailure] = useState();
+  const [failure, attempt] = useFailure();
   const list = usePoll(`jobs?${new URLSearchParams({ state, after: pages.at(-1) })}`, { intervalOf: () => pollMs });
   const schedules = usePoll(rooms.view.schedules.length > 0 && "schedules", { intervalOf: () => pollMs });
   const send = async (path, order, subject, body) => {
     if (questions[order] && !confirm(questions[order](subject))) return;
     setIsBusy(true);
-    await post(`${path}/${order}`, body).then(() => setFailure(), error => setFailure(error.message));
+    await attempt(post(`${path}/${order}`, body));
     setIsBusy(false);
     [list, schedules, rooms].forEach(poll => poll.reload());
   };
@@ -62,7 +63,7 @@ function Controls({ rooms }) {
     </div>
     ${jobs?.length > 0 && html`<table class="fleet list">
       <thead><tr><th>Job</th><th>State</th><th>Age</th><th>Attempt</th><th>Next attempt</th><th aria-label="Commands"></th></tr></thead>
-      <tbody>${jobs.map(job => html`<${Job} key=${`${job.type}/${job.id} ${job.key}`} job=${job} onOrder=${onJobOrder} isBusy=${isBusy}/>`)}</tbody>
+      <tbody>${jobs.map(job => html`<${Job} key=${`${job.type}/${job.id} ${job.key}`} job=${job} onOrder=${onJobOrder} onRoom=${onRoom} isBusy=${isBusy}/>`)}</tbody>
     </table>`}
     <footer>
       ${!jobs && !why && html`<span class="quiet" role="status">Loading …</span>`}
@@ -75,12 +76,12 @@ function Controls({ rooms }) {
   </section>`;
 }
 
-function Job({ job, onOrder, isBusy }) {
+function Job({ job, onOrder, onRoom, isBusy }) {
   const { type, id, kind, name, detail, state, attempt, failures, crashes, startedAt, runningSince, next, problem } = job;
   const setbacks = [failures > 0 && `failures: ${number.format(failures)}`, crashes > 0 && `crashes: ${number.format(crashes)}`].filter(Boolean).join(", ");
   return html`<tr class="server">
     <td>
-      <strong>${type}/${id}</strong> ${kind === "job" ? "" : `${kind} `}${name}${detail && html` <span class="quiet">${kind === "call" ? `to ${detail}` : detail}</span>`}
+      <button class="plain link" onClick=${() => onRoom({ type, id })}>${type}/${id}</button> ${kind === "job" ? "" : `${kind} `}${name}${detail && html` <span class="quiet">${kind === "call" ? `to ${detail}` : detail}</span>`}
       ${problem && html`<span class="why">${problem}</span>`}
     </td>
     <td class=${levels[state] ?? ""}>${stateText(state)}${runningSince && html`<span class="why">for ${since(runningSince)}</span>`}</td>

@@ -1,17 +1,18 @@
 // The moves of clients that are in progress, whoever started them.
-import { html, useRef, useState } from "./lib/preact.js";
+import { html, useRef } from "./lib/preact.js";
 import { post } from "./api.js";
+import { useFailure } from "./failure.js";
 import { count, isLost } from "./fleet.js";
 
 export function Moves({ rows, maySteer }) {
   // Reports have only what is left, so a bar starts at the highest number that this page has seen.
   const totals = useRef(new Map());
-  const [error, setError] = useState();
+  const [error, attempt] = useFailure();
   const moving = rows.filter(server => server.moving > 0 && !isLost(server));
   totals.current = new Map(moving.map(server => [server.node, Math.max(server.moving, totals.current.get(server.node) ?? 0)]));
   if (moving.length === 0) return null;
 
-  const stop = node => post(`servers/${encodeURIComponent(node)}/commands`, { command: "stop-moving" }).then(() => setError(), failure => setError(failure.message));
+  const stop = node => attempt(post(`servers/${encodeURIComponent(node)}/commands`, { command: "stop-moving" }));
   return html`<section class="card moves">
     <h2>Moving clients</h2>
     ${moving.map(server => html`<div key=${server.node}>

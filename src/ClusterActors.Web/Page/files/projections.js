@@ -1,8 +1,9 @@
 // The projections panel: the lag of each projection, and for operators its failing rooms and its rebuild.
-import { html, useState } from "./lib/preact.js";
+import { html } from "./lib/preact.js";
 import { projectionState } from "./activityfigures.js";
 import { post } from "./api.js";
 import { Amount } from "./calls.js";
+import { useFailure } from "./failure.js";
 import { count, duration, signs } from "./fleet.js";
 import { since } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
@@ -12,11 +13,11 @@ const pollMs = 5000;
 
 export function Projections({ activity, why, isOperator, onRoom }) {
   const { projections } = activity;
-  const [failure, setFailure] = useState();
+  const [failure, attempt] = useFailure();
   const details = usePoll(isOperator && projections.length > 0 && "projections", { intervalOf: () => pollMs });
   if (projections.length === 0) return null;
   const rebuild = name => confirm(`Deliver all existing rooms to ${name} again? It may then remove all other rows.`)
-    && post("projections/rebuild", { name }).then(() => setFailure(), error => setFailure(error.message)).then(details.reload);
+    && attempt(post("projections/rebuild", { name })).then(details.reload);
   const problem = failure ?? details.why;
   return html`<section id="projections" class="card data projections ${why ? "stale" : ""}">
     <header><h2>Projections</h2>${!isOperator && html`<span class="quiet">Sign in as an operator to see the failing rooms.</span>`}</header>

@@ -1,6 +1,7 @@
 // One room: its worker, subscribers, watchers, undelivered one-way calls, jobs, alarms, history and saved state. Showing it does not start it.
-import { html, useEffect, useRef, useState } from "./lib/preact.js";
+import { html, useEffect, useRef } from "./lib/preact.js";
 import { post } from "./api.js";
+import { useFailure } from "./failure.js";
 import { count, duration, number } from "./fleet.js";
 import { stateText } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
@@ -8,9 +9,9 @@ import { indent } from "./roomfigures.js";
 
 export function Room({ type, id }) {
   const { reply, at, why, reload } = usePoll(`rooms/show?${new URLSearchParams({ type, id })}`);
-  const [failure, setFailure] = useState();
-  const resolve = (action, { key, repeatsEffects }) => post(`rooms/${action}`, { type, id, key, ...(repeatsEffects && { confirm: true }) })
-    .then(() => setFailure(), error => setFailure(error.message)).then(reload);
+  const [failure, attempt] = useFailure();
+  const resolve = (action, { key, repeatsEffects }) => attempt(post(`rooms/${action}`, { type, id, key, ...(repeatsEffects && { confirm: true }) }))
+    .then(reload);
   const alarms = Object.entries(reply?.alarms ?? {}).sort(([, one], [, other]) => one - other);
   const history = reply?.history;
   return html`<section class="room ${reply && why ? "stale" : ""}">

@@ -18,8 +18,8 @@ const maxBusyRooms = 5;
 export const hasRooms = view => view !== undefined && view.hosts.length + view.silent.length > 0;
 
 /** Polls the rooms. Returns the last reply as "view", its rows as "types", "why" while it is stale, and "reload". */
-export function useRooms(isAllowed, activity) {
-  const { reply: view, at, before, why, reload } = usePoll(isAllowed && "rooms", { intervalOf: view => hasRooms(view) ? pollMs : idlePollMs });
+export function useRooms(activity) {
+  const { reply: view, at, before, why, reload } = usePoll("rooms", { intervalOf: view => hasRooms(view) ? pollMs : idlePollMs });
   return { view, types: view && roomTypes(view, before?.reply, (at - before?.at) / 1000, activity), why, reload };
 }
 

@@ -94,25 +94,6 @@ export function problems(data) {
 export const moves = data => groups(allStores(data).filter(store => store.move), store => [isPartition(store), general(store.move, store)])
   .map(stores => `${subject(stores)}: ${textOf(stores, store => store.move)}`);
 
-/**
- * Returns the lines for the status summary.
- * @param known The last data view as "data", and "why" if it is stale or missing.
- * @param reported The problems that the servers report. A local store among them is not repeated.
- */
-export function dataTroubles({ data, why }, reported = []) {
-  const found = why ? [{ level: Level.warning, text: `The state of the data is unknown: ${why.replace(/\.$/, "")}` }] : [];
-  if (!data) return found;
-  if (data.databaseProblem) found.push({ level: Level.trouble, text: "PostgreSQL is unavailable" });
-  const troubled = allStores(data).filter(store => store.state !== "serving"
-    && !reported.some(trouble => trouble.store === store.name && trouble.level >= levelOf(store, data)));
-  for (const stores of groups(troubled, store => [isPartition(store), store.state])) {
-    const what = isPartition(stores[0]) ? `${number.format(stores.length)} of ${count(data.partitions.length, "partition")}` : subject(stores);
-    found.push({ level: levelOf(stores[0], data), text: `${what} ${predicate(stores)}` });
-  }
-
-  return [...found, ...lowDisks(data)];
-}
-
 /** Returns the workers that have data or can get some, each with its stores and the longest lag of its replicas. */
 export function holders(data) {
   const rows = new Map(data.workers.map(worker => [worker.node, { ...worker, held: [] }]));

@@ -32,6 +32,9 @@ internal sealed class MockFleet : IAsyncDisposable
     /// <summary>Whether the manager behaves like version 0.6. It then reports that each worker serves its own store.</summary>
     public bool IsOld { get; set; }
 
+    /// <summary>Whether the manager's view announces the view of the data.</summary>
+    public bool HasDataView { get; init; }
+
     /// <summary>The leader, if it is another manager.</summary>
     public ServerAddress? Leader { get; set; }
 
@@ -179,6 +182,7 @@ internal sealed class MockFleet : IAsyncDisposable
                 }))])
             {
                 Holder = (Leader ?? Manager).ToString(),
+                HasDataView = HasDataView,
             }.ToReply(),
             _ => Reply.Done(),
         };

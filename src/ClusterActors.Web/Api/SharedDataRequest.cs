@@ -1,0 +1,62 @@
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
+
+namespace ClusterActors.Web.Api;
+
+/// <summary>The leader's view of the data, or the failure of the request for it.</summary>
+/// <param name="View">The view.</param>
+/// <param name="Failure">Why there is none. Both are null if the leader runs version 0.6 or older.</param>
+/// <param name="At">The timestamp of the reply.</param>
+internal sealed record DataReply(DataView? View, FleetException? Failure, long At);
+
+/// <summary>
+/// Lets concurrent callers share one request for the data, because without a leader it occupies a client of the pool for a long time. Thread-safe.
+/// </summary>
+internal sealed class SharedDataRequest(TimeProvider time) : IAsyncDisposable
+{
+    // Over a slow line every reply takes longer than a caller waits, and the previous one stands in.
+    private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(6);
+
+    private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _stop = new();
+    private Task<DataReply>? _request;
+    private volatile DataReply? _last;
+
+    /// <summary>Returns the reply to the request in flight, or to a new one.</summary>
+    public Task<DataReply> AskAsync(ManagerPool managers)
+    {
+        lock (_lock)
+            return _request is { IsCompleted: false } ? _request : _request = SendAsync(managers, _stop.Token);
+    }
+
+    /// <summary>Waits briefly for a new reply. Returns the newest one, or null if that is too old.</summary>
+    public async Task<DataReply?> RecentAsync(ManagerPool managers, TimeSpan wait, CancellationToken cancellation)
+    {
+        Task waiting = AskAsync(managers).WaitAsync(wait, time, cancellation);
+        await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _last is { } last && time.GetElapsedTime(last.At) < MaxAge ? last : null;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await (_request ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stop.Dispose();
+    }
+
+    private async Task<DataReply> SendAsync(ManagerPool managers, CancellationToken stop)
+    {
+        // Leave the caller's lock.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            return _last = new(await managers.AskAsync(client => client.DataAsync(stop), stop).ConfigureAwait(false), null, time.GetTimestamp());
+        }
+        catch (FleetException failure)
+        {
+            return _last = new(null, failure is RequestRefusedException { Code: FailureCode.UnknownAction } ? null : failure, time.GetTimestamp());
+        }
+    }
+}
