@@ -97,11 +97,15 @@ internal sealed class HiddenMembers(IServiceProvider services)
     private static Treatment TreatmentBy(NewtonsoftSerializer newtonsoft, Type type, MemberInfo member)
     {
         if (newtonsoft.Converters.Any(converter => converter.CanWrite && converter.CanConvert(type))
-            || newtonsoft.ContractResolver.ResolveContract(type) is not JsonObjectContract { Converter: not { CanWrite: true } } contract)
+            || newtonsoft.ContractResolver.ResolveContract(type) is not JsonObjectContract { Converter: not { CanWrite: true } } contract
+            || contract.MemberSerialization == Newtonsoft.Json.MemberSerialization.Fields)
         {
             return new(IsConverted: true);
         }
 
+        // Extension data counts as ignored, although it is written.
+        if (member.GetCustomAttribute<Newtonsoft.Json.JsonExtensionDataAttribute>() is { WriteData: true })
+            return default;
         if (contract.Properties.FirstOrDefault(each => each.UnderlyingName == member.Name) is not { Ignored: false, Readable: true } property)
             return new(IsHidden: true);
         return new(

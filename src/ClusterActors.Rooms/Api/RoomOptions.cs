@@ -73,13 +73,14 @@ public sealed class RoomOptions
     /// <remarks>
     /// The default, <see langword="null"/>, stands for the options of the hubs' JSON protocol. Without hubs, or if you have changed
     /// <see cref="Json"/>, it stands for <see cref="Json"/>. Public fields are added to both. A MessagePack client gets a map with the JSON names.
+    /// With any options, a member that a hub protocol hides is left out. See <see cref="IRoomView{TView}"/>.
     /// </remarks>
     public JsonSerializerOptions? PublishJson { get; set; }
 
     /// <summary>The options of the hubs' JSON protocol; <see langword="null"/> without hubs.</summary>
     internal JsonSerializerOptions? HubJson { get; set; }
 
-    /// <summary>Sees the contract of each type that a view or a published value contains.</summary>
+    /// <summary>Hides what the hubs' protocols hide, in the contract of each type that a view or a published value contains.</summary>
     internal Action<JsonTypeInfo>? InspectPublished { get; set; }
 
     /// <summary>The limit for what starts now. A debugger can attach at any time.</summary>

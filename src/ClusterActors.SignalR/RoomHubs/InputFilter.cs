@@ -50,7 +50,8 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
         return copy.WrittenMemory;
     }
 
-    private static bool IsFloatingPoint(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var kind && (kind == typeof(double) || kind == typeof(float));
+    private static bool IsFloatingPoint(Type type) =>
+        (Nullable.GetUnderlyingType(type) ?? type) is var kind && (kind == typeof(double) || kind == typeof(float));
 
     private static bool IsTag(JsonElement json, object? discriminator) => (json.ValueKind, discriminator) switch
     {
@@ -83,7 +84,18 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
     }
 
     // Unlike the options, their resolver does not need the contracts of the type's parts.
-    private JsonTypeInfo? SentAs(Type type) => output.TypeInfoResolver!.GetTypeInfo(type, output);
+    private JsonTypeInfo? SentAs(Type type)
+    {
+        try
+        {
+            return output.TypeInfoResolver!.GetTypeInfo(type, output);
+        }
+        catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException)
+        {
+            // The server cannot send any value as this type.
+            return null;
+        }
+    }
 
     private InputFault? Copy(JsonElement json, Type type, Utf8JsonWriter writer)
     {

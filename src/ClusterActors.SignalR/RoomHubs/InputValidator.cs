@@ -19,8 +19,8 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// <param name="services">The services of the application.</param>
 internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider services)
 {
-    /// <summary>A property or a field. The parts of a computed one are not visited, because they can be endless.</summary>
-    private sealed record Member(string Name, string Path, string DisplayName, Func<object, object?> Get, ValidationAttribute[] Rules, bool HasParts);
+    /// <summary>A property or a field. Its parts are read from where they are stored, because a getter can create new ones without end.</summary>
+    private sealed record Member(MemberInfo Info, string Path, string DisplayName, ValidationAttribute[] Rules, MemberInfo? Storage);
 
     /// <summary>What to check in the values of a type. <c>Default</c> is that of a struct, which need not be enumerable.</summary>
     private sealed record Plan(Member[] Members, ValidationAttribute[] Rules, bool HasItems, object? Default);
@@ -50,6 +50,12 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
 
     private static bool IsLeaf(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var kind
         && (kind.IsEnum || kind == typeof(string) || kind == typeof(byte[]) || (RoomContracts.IsFramework(kind) && kind.IsValueType && !kind.IsGenericType));
+
+    private static object? ValueOf(MemberInfo member, object owner) =>
+        member is FieldInfo field ? field.GetValue(owner) : ((PropertyInfo)member).GetValue(owner);
+
+    private static MemberInfo? StorageOf(MemberInfo member) =>
+        RoomContracts.FieldOf(member) ?? (member is PropertyInfo { CanWrite: true } || RoomContracts.IsFramework(member.DeclaringType!) ? member : null);
 
     // A derived record passes its parameter on to the base that has the attributes.
     private static IEnumerable<ParameterInfo> ParametersOf(Type? type, string name) => type is null
@@ -90,12 +96,11 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
     {
         foreach (var member in type.GetMembers(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic))
         {
-            var (memberType, isPublic, isStored) = member switch
+            var (memberType, isPublic) = member switch
             {
-                PropertyInfo { GetMethod: { } getter } property when getter.GetParameters() is [] =>
-                    (property.PropertyType, getter.IsPublic, property.CanWrite || RoomContracts.FieldOf(property) is not null || RoomContracts.IsFramework(type)),
-                FieldInfo data => (data.FieldType, data.IsPublic, true),
-                _ => (null, false, false),
+                PropertyInfo { GetMethod: { } getter } property when getter.GetParameters() is [] => (property.PropertyType, getter.IsPublic),
+                FieldInfo field => (field.FieldType, field.IsPublic),
+                _ => (null, false),
             };
 
             // A page cannot correct a member that it cannot set.
@@ -107,16 +112,11 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
 
             Attribute[] attributes = [.. member.GetCustomAttributes(), .. ParametersOf(type, member.Name).SelectMany(each => each.GetCustomAttributes())];
             ValidationAttribute[] rules = [.. attributes.OfType<ValidationAttribute>()];
-            var hasParts = isStored && !IsLeaf(memberType);
-            if (hasParts || rules.Length > 0)
+            var storage = IsLeaf(memberType) ? null : StorageOf(member);
+            if (storage is not null || rules is not [])
             {
-                yield return new(
-                    member.Name,
-                    $".{member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? naming?.ConvertName(member.Name) ?? member.Name}",
-                    attributes.OfType<DisplayAttribute>().FirstOrDefault()?.GetName() ?? member.Name,
-                    member is FieldInfo field ? field.GetValue : ((PropertyInfo)member).GetValue,
-                    rules,
-                    hasParts);
+                var name = member.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? naming?.ConvertName(member.Name) ?? member.Name;
+                yield return new(member, $".{name}", attributes.OfType<DisplayAttribute>().FirstOrDefault()?.GetName() ?? member.Name, rules, storage);
             }
         }
     }
@@ -126,12 +126,11 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         if (value is null || _plans.GetOrAdd(value.GetType(), static (type, self) => self.PlanOf(type), this) is not { } plan || !visit.Seen.Add(value))
             return null;
         RuntimeHelpers.EnsureSufficientExecutionStack();
-        foreach (var member in plan.Members)
+        foreach (var (member, path, displayName, rules, storage) in plan.Members)
         {
-            var part = member.Get(value);
-            var fault = member.Rules is [] ? null : Check(part, member.Rules, new(value, member.DisplayName, visit, items: null) { MemberName = member.Name });
-            if ((fault ?? (member.HasParts ? FindFault(part, visit) : null)) is { } found)
-                return found.Under(member.Path);
+            var fault = rules is [] ? null : Check(ValueOf(member, value), rules, new(value, displayName, visit, items: null) { MemberName = member.Name });
+            if ((fault ?? (storage is null ? null : FindFault(ValueOf(storage, value), visit))) is { } found)
+                return found.Under(path);
         }
 
         if (plan.HasItems && !value.Equals(plan.Default))

@@ -50,7 +50,7 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
-        var changes = room.WatchChangesAsync(view.Viewer, cancellation);
+        var changes = ExactNumbers.Checked(room.WatchChangesAsync(view.Viewer, cancellation));
         await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
         return new OfferPolicy(view, Context, room.Id).Guard(changes, services);
     }

@@ -54,6 +54,9 @@ internal sealed class UnreadableInputs
             return contract.Kind switch
             {
                 JsonTypeInfoKind.None => contract.Converter.GetType().Assembly == typeof(JsonSerializer).Assembly ? Probe(contract, "0") : null,
+
+                // An option of F# has the kind of its value.
+                JsonTypeInfoKind.Object when contract.ElementType is { } value => Find(value),
                 JsonTypeInfoKind.Object => FindInObject(contract),
                 _ => Probe(contract, contract.KeyType is null ? "[]" : """{"0":""") ?? Find(contract.ElementType!)?.Under("[*]"),
             };

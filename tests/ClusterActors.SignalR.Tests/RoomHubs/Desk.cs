@@ -86,7 +86,16 @@ public sealed class Desk() : RoomHubSite(AddRooms, app => app.MapRoomHub("/rooms
         Complaint? Complaint,
         Dictionary<string, Rating[]>? Ratings,
         Review? Review,
-        Period? Period) : IRoomQuery<Form>;
+        Period? Period,
+        (int Rank, Rating Rating)? Ranked) : IRoomQuery<Form>;
+
+    /// <summary>Its property creates objects without end, as in libraries for geometry.</summary>
+    public sealed class Area
+    {
+        private Area? _envelope;
+
+        public Area Envelope => _envelope ??= new();
+    }
 
     public sealed record Rate([Range(1, 5)] int Stars) : IRoomCall<int>;
 
@@ -123,8 +132,8 @@ public sealed class Desk() : RoomHubSite(AddRooms, app => app.MapRoomHub("/rooms
     public static void AddRooms(WebApplicationBuilder builder) => builder.Services.AddRoom<DeskRoom>().AddSignalR()
         .AddJsonProtocol(json => json.PayloadSerializerOptions.DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull);
 
-    public static void Offer(RoomOffers offer) =>
-        offer.Room<DeskRoom>(RoomIds.Any).Call<Form>().Call<Reopen>().Call((int stars, PageCaller _) => new Rate(stars)).View().History<Ticket>();
+    public static void Offer(RoomOffers offer) => offer.Room<DeskRoom>(RoomIds.Any).Call<Form>().Call<Reopen>().View().History<Ticket>()
+        .Call((int stars, PageCaller _) => new Rate(stars)).Call((Area _, PageCaller _) => new Open(new(7, 0)));
 
     /// <summary>Saves a ticket in a new room, and returns the room.</summary>
     public async Task<IRoomRef> OpenAsync(Ticket ticket)

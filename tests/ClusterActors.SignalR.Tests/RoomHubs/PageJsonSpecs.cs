@@ -75,6 +75,7 @@ public sealed class PageJsonSpecs(Desk desk) : IClassFixture<Desk>
     [InlineData("""{"ratings":{"a":[{"stars":5,"text":"great"}]}}""", "text. Keep it short.")]
     [InlineData("""{"review":{"stars":0}}""", "at $.review.stars.")]
     [InlineData("""{"period":{"from":2,"to":1}}""", "at $.period. It ends before it begins.")]
+    [InlineData("""{"ranked":{"item1":1,"item2":{"stars":0}}}""", "at $.ranked.item2.stars.")]
     [InlineData("6", "at $.stars.", "Rate")]
     public async Task An_input_that_may_have_changed_or_breaks_a_declared_rule_is_refused(string input, string reason, string call = "Form")
     {
@@ -84,6 +85,47 @@ public sealed class PageJsonSpecs(Desk desk) : IClassFixture<Desk>
 
         Assert.Equal(("invalid-argument", false), (refusal.Code, refusal.MayHaveHappened));
         Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_validation_of_an_input_does_not_follow_its_getters()
+    {
+        await using var ann = await desk.ConnectAsync("ann");
+
+        await CallAsync(ann, "desk", "area", "Open");
+
+        Assert.Equal(7, (await ViewAsync(ann, "desk", "area")).GetProperty("id").GetInt32());
+    }
+
+    [Fact]
+    public async Task A_whole_number_that_a_page_would_round_fails_the_view_the_entry_and_the_reply()
+    {
+        var room = await desk.OpenAsync(new(1876543210987654101, 0));
+        await using var ann = await desk.ConnectAsync("ann");
+
+        var ofView = await Assert.ThrowsAsync<HubException>(() => ViewAsync(ann, "desk", room.Id));
+        var ofEntry = await Assert.ThrowsAsync<HubException>(() => EntriesAsync(ann, "desk", room.Id, 1));
+        var ofReply = await Assert.ThrowsAsync<CommandException>(() => CallAsync(ann, "desk", room.Id, "Reopen"));
+
+        Assert.All<Exception>([ofView, ofEntry, ofReply], failure => Assert.Matches(@"1876543210987654101 at \$\.id.*WriteAsString", failure.Message));
+        Assert.Equal(("out-of-range", true), (ofReply.Code, ofReply.MayHaveHappened));
+        Assert.Equal(1876543210987654101, (await room.WatchAsync<Desk.Ticket>().FirstAsync()).Id);
+    }
+
+    [Fact]
+    public async Task A_watch_ends_at_the_patch_that_a_page_would_round()
+    {
+        var ticket = new Desk.Ticket(9007199254740991, 12345678901234568, JsonElement.Parse($"""["{new string('9', 300)}",0.12345678901234567891]"""));
+        var room = await desk.OpenAsync(ticket);
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var ann = await desk.ConnectAsync("ann");
+        await using var changes = ann.StreamAsync<JsonElement>("ClusterActors.Watch", "desk", room.Id, limit.Token).GetAsyncEnumerator(limit.Token);
+        Assert.True(await changes.MoveNextAsync());
+
+        await room.CallAsync(new Desk.Open(ticket with { Id = -9007199254740993 }));
+
+        var failure = await Assert.ThrowsAsync<HubException>(() => changes.MoveNextAsync().AsTask());
+        Assert.Matches(@"-9007199254740993 at \$\.id.*\(out-of-range\)$", failure.Message);
     }
 
     [Fact]
