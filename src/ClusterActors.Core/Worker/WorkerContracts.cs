@@ -45,7 +45,7 @@ internal sealed record SubscribeToStore : INoSerializationVerificationNeeded;
 /// <summary>The status of a store.</summary>
 /// <param name="Serves">Whether entries can be read.</param>
 /// <param name="Refusal">Why writes are rejected; <see langword="null"/> while they are accepted.</param>
-/// <param name="IsSettled">Whether the store stays unavailable until an operator acts, for example because it has moved.</param>
+/// <param name="IsSettled">Whether the store stays unavailable for long or until an operator acts, for example because it has moved.</param>
 internal sealed record LocalStoreStatus(bool Serves, string? Refusal, bool IsSettled = false) : INoSerializationVerificationNeeded
 {
     /// <summary>Whether writes are rejected because a disk is full.</summary>

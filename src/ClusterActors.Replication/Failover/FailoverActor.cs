@@ -192,7 +192,7 @@ internal sealed class FailoverActor : PartActor
                 Ask(probe.Nodes);
                 break;
             case FailoverEffect.ListWorkers:
-                ReportProgress(DescribeSurvey(), null);
+                ReportSurvey();
                 _options.Gateway.Tell(new GatewayCommands.AskWorkers(0, _options.Origin), Self);
                 break;
             case FailoverEffect.Extend extend:
@@ -241,19 +241,23 @@ internal sealed class FailoverActor : PartActor
         Context.Stop(Self);
     }
 
-    private void ReportProgress(string what, long? entries)
+    private void ReportProgress(string what, long? entries, bool isSettled = false)
     {
         if (what != _progress || entries is not null)
-            Context.Parent.Tell(new FailoverEvents.Progress(_progress = what, entries));
+            Context.Parent.Tell(new FailoverEvents.Progress(_progress = what, entries, isSettled));
     }
 
-    private string DescribeSurvey() => _state switch
+    // The only voter can wait for long, so its node completes its start meanwhile, and tells clients why it refuses them.
+    private void ReportSurvey()
     {
-        { IsFounding: false } or { Surveyed: null } => "asking the other workers for a replica",
-        _ when _state.Unsearched.Any() =>
-            $"waiting for {string.Join(", ", _state.Unsearched)}, which may have a replica; start it, or accept the loss with '{ForceCommand}'",
-        _ => $"the only voter has an empty disk, so it waits up to {_options.Rules.FoundingDelay.TotalSeconds:0} s for a worker that may have its data",
-    };
+        var (awaited, seconds) = (string.Join(", ", _state.Unsearched), _options.Rules.FoundingDelay.TotalSeconds);
+        if (!_state.IsFounding || _state.Surveyed is null || Now < _state.FirstRequestAt + (_options.Rules.Lease / 2))
+            ReportProgress("asking the other workers for a replica", null);
+        else if (awaited.Length > 0)
+            ReportProgress($"waiting for {awaited}, which may have a replica; start it, or accept the loss with '{ForceCommand}'", null, isSettled: true);
+        else
+            ReportProgress($"the only voter has an empty disk, so it waits up to {seconds:0} s for a worker that may have its data", null, isSettled: true);
+    }
 
     /// <summary>Names the workers that are awaited and, once that takes longer than a lease explains, the way out.</summary>
     private void ReportWaiting()
@@ -507,7 +511,8 @@ internal static class FailoverEvents
     /// <summary>Reports progress.</summary>
     /// <param name="Description">The current step, human-readable.</param>
     /// <param name="Entries">Entries received so far; null before the first.</param>
-    public sealed record Progress(string Description, long? Entries) : INoSerializationVerificationNeeded;
+    /// <param name="IsSettled">Whether this step can last so long that the node should not wait for it.</param>
+    public sealed record Progress(string Description, long? Entries, bool IsSettled) : INoSerializationVerificationNeeded;
 
     /// <summary>This worker can become the primary.</summary>
     /// <param name="Ownership">The ownership number issued to it; null if it resumes with the one that it has.</param>

@@ -103,7 +103,8 @@ internal sealed class PrimaryActor : PartActor
                         Why = progress.Description,
                         Wanted = _options.Rules.Replicas,
                         ProgressDone = progress.Entries,
-                    });
+                    },
+                    progress.IsSettled);
                 break;
             case LogSlowStart when _options.Rules.IsPlaced:
                 Log.Info("The takeover is still running: {Reason}", _status.Refusal);
