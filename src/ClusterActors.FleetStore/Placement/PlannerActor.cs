@@ -124,7 +124,7 @@ internal sealed class PlannerActor : PartActor
         return _term switch
         {
             { Fault: { } fault } => Reply.Failed(FailureCode.Internal, fault),
-            { Store: null } when report.Wants > 0 && _term.Facts.AwaitsWorkers() => Reply.Failed(FailureCode.NoCapacity, FoundingProblem),
+            { Store: null } when _term.Facts.AwaitsWorkers() => Reply.Failed(FailureCode.NoCapacity, FoundingProblem),
             { Table: { } table } => table.Hash == report.Table ? Reply.Done() : Reply.Done(new Parameter(PlacementJson.TableParameter, table.Json)),
             _ => Reply.Failed(FailureCode.NoCapacity, "the leader was just elected and is collecting reports"),
         };

@@ -64,7 +64,8 @@ internal static class StoreWiring
     public static bool IsSoleVoter(NodeContext node)
     {
         var (settings, gateway) = (node.Settings, node.Get<GatewaySettings>());
-        return settings is { RunsManager: true, RunsWorker: true, IsAdvertisedButLoopbackOnly: false } && !NodeSettings.IsLoopback(settings.ClustersHost)
+        return settings is { RunsManager: true, RunsWorker: true, ClustersPort: > 0, IsAdvertisedButLoopbackOnly: false }
+            && !NodeSettings.IsLoopback(settings.ClustersHost)
             && VoterNames.Of(gateway, SelfAddress.Of(gateway)) is { Voters.Length: 1, Rank: 0 };
     }
 

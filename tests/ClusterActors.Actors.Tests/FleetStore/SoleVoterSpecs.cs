@@ -1,5 +1,6 @@
 using System.Net;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 
@@ -16,11 +17,13 @@ public sealed class SoleVoterSpecs
         var secret = files.Write("secret", Guid.NewGuid().ToString("N")).Replace('\\', '/');
         await using var node = await TestNode.StartAsync(
             $"clustersHost = \"{Dns.GetHostName()}\", security.secretFile = \"{secret}\", worker.handler = {handler}, "
-                + "authority.lease = 2s, fleetStore.timeout = 1s");
+                + $"clustersPort = {FreePort.Next()}, authority.lease = 2s, fleetStore.timeout = 1s");
         using var client = await FramePeer.OpenAsync(node.BusinessPort);
 
         await RepliesAsync("the only voter has");
+        Assert.NotNull(Readiness.Of(node.System).NotReadyReason);
         await RepliesAsync("ok=1");
+        await Eventually.EqualsAsync(null, () => Readiness.Of(node.System).NotReadyReason, "the reason");
 
         async Task RepliesAsync(string expected)
         {
