@@ -16,7 +16,7 @@ public sealed class RoomOptions
     /// <summary>How long a room without subscribers stays in memory after its last call or alarm; 100 ms to 30 days. The default is 2 minutes.</summary>
     public TimeSpan IdleTimeout { get; set; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>Whether a worker that nears its memory limit stops idle rooms early, and then refuses rooms. The default is true.</summary>
+    /// <summary>Whether a worker that nears its memory limit stops idle rooms early, and then refuses new watches and rooms. The default is true.</summary>
     /// <remarks>Turn it off only if your application deliberately keeps more than five sixths of its container or heap in use.</remarks>
     public bool ProtectMemory { get; set; } = true;
 
