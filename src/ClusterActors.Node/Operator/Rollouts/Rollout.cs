@@ -124,7 +124,9 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
                     (program, var isUnresolved) = await ReadProgramAsync(node, cancellation);
                     if (isUnresolved)
                         return $"its name '{node.Host}' cannot be resolved here, and 'rollout' must reach each manager by the name that it advertises";
-                    return program is null || program.Uptime > console.Time.GetElapsedTime(start) ? "it has not started again" : null;
+                    return program is null || program.Uptime > console.Time.GetElapsedTime(start)
+                        ? "it has not started again; if it has exited, its log says why"
+                        : null;
                 },
                 cancellation);
             Show(
