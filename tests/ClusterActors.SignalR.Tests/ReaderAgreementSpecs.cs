@@ -34,9 +34,6 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
 
     public sealed record Comment(Move Move, string User) : Note(Move);
 
-    /// <summary>Reads a note, and leaves its move as JSON.</summary>
-    public sealed record OpenNote(JsonObject Move);
-
     public sealed record Medal((int Row, int Seat) Place) : IPrize;
 
     [JsonDerivedType(typeof(Bonus), "bonus")]
@@ -100,8 +97,8 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         public IAsyncEnumerable<HistoryChange<JsonElement>> RawNotes(long after, CancellationToken cancel) =>
             rooms.Get<StageRoom>("a").WatchHistoryChangesAsync<JsonElement>(after, cancel);
 
-        public IAsyncEnumerable<HistoryEntry<OpenNote>> OpenNotes(long after, CancellationToken cancel) =>
-            rooms.Get<StageRoom>("a").WatchHistoryAsync<OpenNote>(after, cancel);
+        public IAsyncEnumerable<HistoryEntry<JsonObject>> OpenNotes(long after, CancellationToken cancel) =>
+            rooms.Get<StageRoom>("a").WatchHistoryAsync<JsonObject>(after, cancel);
 
         public Task<IReadOnlyList<HistoryEntry<Note>>> Newest() => rooms.Get<StageRoom>("a").ReadHistoryAsync<Note>(limit: 1);
     }
@@ -131,7 +128,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
         await using var client = connection.WatchAsync<Stage>("Watch", [], options).GetAsyncEnumerator(limit.Token);
         await using var notes = connection.FollowAsync<Note>("Notes", [], options).GetAsyncEnumerator(limit.Token);
         await using var rawNotes = connection.FollowChangesAsync<JsonElement>("RawNotes", [], options).GetAsyncEnumerator(limit.Token);
-        await using var openNotes = connection.FollowAsync<OpenNote>("OpenNotes", [], options).GetAsyncEnumerator(limit.Token);
+        await using var openNotes = connection.FollowAsync<JsonObject>("OpenNotes", [], options).GetAsyncEnumerator(limit.Token);
         using var http = new HttpClient();
         using var page = await StartPageAsync(url, protocol);
         var random = new Random(protocol.Length);
@@ -152,7 +149,7 @@ public sealed class ReaderAgreementSpecs(JavaScriptClient javaScript) : IClassFi
                 Assert.Equal(note, notes.Current.Value);
                 Assert.True(await rawNotes.MoveNextAsync() && await openNotes.MoveNextAsync());
                 Assert.Equal(note.Move.Id, rawNotes.Current.Value.GetProperty("move").GetProperty("id").GetInt32());
-                Assert.Equal(note.Move.Id, (int)openNotes.Current.Value.Move["id"]!);
+                Assert.Equal(note.Move.Id, (int)openNotes.Current.Value["move"]!["id"]!);
                 var newest = await http.GetFromJsonAsync<JsonNode>($"{url}/newest", limit.Token);
                 Assert.Equal(Describe(note).ToJsonString(), newest![0]!["value"]!.ToJsonString());
 

@@ -24,7 +24,7 @@ const notes = new Map<number, string | null>();
 let balance = -1;
 account.watch(view => { balance = view.balance; });
 account.follow((line, number) => notes.set(number, line.note), { last: 20, onErased: number => notes.delete(number) });
-await rejects(account.call("Balance", {}, { timeout: 1 }), /^outcome-unknown true account\.Balance: outcome unknown/);
+await rejects(account.call("Balance", {}, { timeout: 1 }), /^unavailable false account\.Balance: the server was not available/);
 await startWithRetry(connection);
 
 const reply: number = await account.call("Deposit", { amount: 5, note: "first" });
