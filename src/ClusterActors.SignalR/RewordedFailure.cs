@@ -24,7 +24,7 @@ internal sealed class RewordedFailure
             }
         }
 
-        private async ValueTask<object?> AwaitAsync(HubInvocationContext call, ValueTask<object?> running)
+        private static async ValueTask<object?> AwaitAsync(HubInvocationContext call, ValueTask<object?> running)
         {
             try
             {
