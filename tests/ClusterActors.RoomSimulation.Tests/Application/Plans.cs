@@ -24,7 +24,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _largeReplies = dice.Rate(0.3);
     private readonly double _declines = dice.Rate(0.8);
     private readonly double _varying = dice.Rate(0.5);
-    private readonly double _existing = dice.Rate(0.5);
+    private readonly double _existing = dice.Pick(0, 0.2, 0.5);
     private readonly double _overflows = dice.Rate(0.1);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
 
@@ -62,7 +62,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         plan.Publishes = plan.Room.Type == AccountRoom.Type && dice.Chance(_messages);
         plan.Varies = way == Way.InnerCall && MayVary(plan) && dice.Chance(_varying);
         plan.MustExist = way == Way.Command && dice.Chance(_existing);
-        plan.Deletes |= plan.MustExist && dice.Chance(0.15);
+        plan.Deletes |= plan.MustExist && dice.Chance(0.3);
 
         // Keys move to a segment in the background from 2 KiB on, and within the commit from 16 KiB on.
         plan.ReplyPadding = way is Way.Command or Way.KeyedCall or Way.InnerCall && dice.Chance(_largeReplies) ? dice.Pick(2100, 2100, 2100, 16_500) : 0;

@@ -53,7 +53,7 @@ internal sealed class Ledger(World world)
         if (!saves || instance.IsDead)
             return run;
         world.Journal.Note($"{instance} saves {run}");
-        if (plan.Deletes && plan.Runs.Count == 0)
+        if (plan.Deletes && (plan.Runs.Count == 0 || IsRenewed(plan)))
             this[plan.Room].DeletionsAsked++;
         plan.Runs.Add(run);
         return run;
@@ -186,6 +186,9 @@ internal sealed class Ledger(World world)
             run.DurableSince = 0;
     }
 
+    /// <summary>Whether a plan comes from an inner call of an alarm that an operator may have retried with new keys.</summary>
+    private static bool IsRenewed(Plan plan) => plan is { Way: Way.InnerCall, Parent.WasRenewed: true } || (plan.Parent is { } parent && IsRenewed(parent));
+
     private void Fail(string violation) => world.Scheduler.Fail(violation);
 
     private Run? HeadOf(RoomRecord record) =>
@@ -268,6 +271,6 @@ internal sealed class Ledger(World world)
     private bool MayRepeat(Plan plan) =>
         (plan.Way is Way.Command or Way.KeyedCall or Way.InnerCall && world.Clocks.WereWrongSince(plan.IssuedAt))
         || world.Clocks.WereAheadThenBehindSince(plan.IssuedAt)
-        || plan is { Way: Way.InnerCall, Parent.WasRenewed: true }
+        || IsRenewed(plan)
         || (plan.Parent is { } parent && MayRepeat(parent));
 }

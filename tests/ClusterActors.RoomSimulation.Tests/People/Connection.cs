@@ -77,7 +77,7 @@ internal sealed class Connection(World world, Instance instance, string user) : 
             world.Journal.Note($"{instance} answers {user} for plan {args[0]}: {reply.Error ?? $"run {(reply.Result as Answer)?.Run}"}");
 
             // Random faults rarely lose the reply of a command that has deleted its room.
-            if (world.Plans[(int)args[0]!] is { MustExist: true, Deletes: true } && reply.Error is null && world.Weather.IsStormy && world.Dice.Chance(0.5))
+            if (world.Plans[(int)args[0]!] is { MustExist: true, Deletes: true } && reply.Error is null && world.Weather.IsStormy && world.Dice.Chance(0.7))
                 result.TrySetException(new IOException("The reply is lost."));
             world.Scheduler.After(
                 world.Weather.MessageDelay(),
