@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using System.Transactions;
+using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Dialing;
 using Npgsql;
@@ -61,6 +62,7 @@ internal sealed class DatabaseHosts : IDisposable
     public DatabaseHosts(
         NpgsqlConnectionStringBuilder settings, Action<NpgsqlDataSourceBuilder>? configure = null, NameLookup? names = null, TimeProvider? lookupTime = null)
     {
+        HomeDirectory.Ensure();
         var builders = ConnectionDefaults.CreateBuilders(settings, configure);
         _sources = [.. builders.Select(builder => builder.Build())];
         _openLimit = TimeSpan.FromSeconds(Math.Max(settings.Timeout, MinOpenLimit.TotalSeconds));
@@ -80,6 +82,7 @@ internal sealed class DatabaseHosts : IDisposable
     /// <summary>Borrows connections from the application's data source, which it does not dispose of.</summary>
     public DatabaseHosts(NpgsqlDataSource source)
     {
+        HomeDirectory.Ensure();
         _sources = [source is NpgsqlMultiHostDataSource several ? several.WithTargetSession(TargetSessionAttributes.ReadWrite) : source];
 
         // That source tries its hosts one after another.

@@ -36,6 +36,7 @@ internal sealed class ProviderKeySource : ITokenKeySource, IConfigurationRetriev
     public ProviderKeySource(TokenSettings settings, TimeProvider time, Action<TokenKeySet> report)
     {
         (_settings, _time, _report) = (settings, time, report);
+        HomeDirectory.Ensure();
         var handler = new SocketsHttpHandler
         {
             // Fetches are minutes apart. A new connection each time also follows changes in DNS.

@@ -1,3 +1,7 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Text;
 using ClusterActors.FleetTests.Data;
 
 namespace ClusterActors.FleetTests.Nodes;
@@ -103,6 +107,36 @@ public sealed class ServiceUserSpecs : IDisposable
             AsService[0], _files.Root, [.. AsService[1..], "dotnet", Programs.Built("samples/Sketch"), .. settings.Select(NodeProcess.OfHost)]);
 
         Assert.Single(application.BusinessPorts);
+    }
+
+    [SkippableFact]
+    public async Task An_application_without_a_home_directory_or_a_secret_reaches_its_database_over_TLS()
+    {
+        await RequireNamespacesAsync();
+        using var authority = new TestAuthority();
+        using var certificate = authority.Issue("localhost");
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        using var database = new TcpListener(IPAddress.Loopback, 0);
+        database.Start();
+        var port = ((IPEndPoint)database.LocalEndpoint).Port;
+        await using var application = NodeProcess.StartTool(
+            AsService[0],
+            Repository.PathOf("samples/AiChat"),
+            [
+                .. AsService[1..], "dotnet", Programs.Published("AiChat"), "--Urls=http://127.0.0.1:0", NodeProcess.OfHost("host=127.0.0.1"),
+                NodeProcess.OfHost("clustersPort=0"), NodeProcess.OfHost("akkaPort=0"),
+                $"--ConnectionStrings:Fleet=Host=127.0.0.1;Port={port};Username=shop;SSL Mode=Require;GSS Encryption Mode=Disable",
+            ]);
+
+        // A client asks for TLS with 8 bytes, and names its user after the handshake.
+        using var client = await database.AcceptTcpClientAsync(limit.Token);
+        var received = new byte[1024];
+        await client.GetStream().ReadExactlyAsync(received.AsMemory(0, 8), limit.Token);
+        await client.GetStream().WriteAsync("S"u8.ToArray(), limit.Token);
+        await using var tls = new SslStream(client.GetStream());
+        await tls.AuthenticateAsServerAsync(new SslServerAuthenticationOptions { ServerCertificate = certificate }, limit.Token);
+
+        Assert.Contains("user\0shop", Encoding.ASCII.GetString(received, 0, await tls.ReadAsync(received, limit.Token)), StringComparison.Ordinal);
     }
 
     private static async Task RequireNamespacesAsync() =>
