@@ -4,7 +4,7 @@ using ClusterActors.Transport.Listening;
 
 namespace ClusterActors.Core.Hosting;
 
-/// <summary>Keeps clients from taking the file descriptors that the node needs. .NET has already raised the soft limit to the hard one.</summary>
+/// <summary>Keeps clients from taking the file descriptors that the node needs. The node's start has raised the soft limit to the hard one.</summary>
 internal static class DescriptorLimit
 {
     // Assemblies, store files, links and the reserve of the accept loop.

@@ -5,6 +5,7 @@ using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
+using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 
@@ -73,6 +74,7 @@ internal sealed class RuntimeFeature : INodeFeature
     {
         var (system, settings, loops) = (node.System, node.Settings, node.Loops);
         LogThrottle.Install(system, node.Time);
+        DescriptorReserve.RaiseLimit();
         DescriptorLimit.Check(settings, system.Log);
         node.Live.Changed += (before, next) =>
         {

@@ -218,13 +218,22 @@ internal static partial class DescriptorReserve
     {
         try
         {
-            using var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            var family = Socket.OSSupportsIPv4 ? AddressFamily.InterNetwork : AddressFamily.InterNetworkV6;
+            using var probe = new Socket(family, SocketType.Stream, ProtocolType.Tcp);
             return Includes(probe);
         }
-        catch (SocketException)
+        catch (SocketException failure)
         {
-            return true;
+            // A sandbox that forbids the address family says nothing about descriptors.
+            return failure.SocketErrorCode is SocketError.TooManyOpenSockets or SocketError.NoBufferSpaceAvailable;
         }
+    }
+
+    /// <summary>Raises the soft limit to the hard one. .NET does that at its start, except on musl (Alpine). <see cref="Allowed"/> has the result.</summary>
+    public static void RaiseLimit()
+    {
+        if (OperatingSystem.IsLinux() && GetLimit(LimitOfDescriptors, out var limit) == 0 && limit.Soft < limit.Hard)
+            _ = SetLimit(LimitOfDescriptors, limit with { Soft = limit.Hard });
     }
 
     public static nint Allowed()
@@ -236,6 +245,9 @@ internal static partial class DescriptorReserve
 
     [LibraryImport("libc", EntryPoint = "getrlimit")]
     private static partial int GetLimit(int resource, out Limit limit);
+
+    [LibraryImport("libc", EntryPoint = "setrlimit")]
+    private static partial int SetLimit(int resource, in Limit limit);
 }
 
 /// <summary>Thrown when a listening port cannot be opened.</summary>
