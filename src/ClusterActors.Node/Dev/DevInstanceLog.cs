@@ -27,9 +27,11 @@ internal sealed partial class DevInstanceLog
 
         // An indented line continues the entry before it.
         if (string.Concat(lines) is not ([] or [' ', ..]) and var entry)
-            _showsEntry = RoomFailure().IsMatch(entry) || !(Routine().IsMatch(entry) || (isStarting && SlowStore().IsMatch(entry)));
+            _showsEntry = RoomFailure().IsMatch(entry) || !(Routine().IsMatch(entry) || (isStarting && IsOfSlowStart(entry)));
         return _showsEntry ? lines : [];
     }
+
+    private static bool IsOfSlowStart(string entry) => SlowStore().IsMatch(entry) || KeyRingPreload().IsMatch(entry);
 
     [GeneratedRegex($"^(warn|fail){OfRooms}$")]
     private static partial Regex HeaderOfRooms();
@@ -40,6 +42,10 @@ internal sealed partial class DevInstanceLog
 
     [GeneratedRegex($"^fail{OfRooms} +Rooms cannot run here.*: no reply within ")]
     private static partial Regex SlowStore();
+
+    // Data Protection reads its keys before the fleet store is up. It reads them again for the first request, and logs a lasting failure then.
+    [GeneratedRegex(@"^(fail|info): Microsoft\.AspNetCore\.DataProtection\.(KeyManagement\.KeyRingProvider\[48\]|Internal\.DataProtectionHostedService\[)")]
+    private static partial Regex KeyRingPreload();
 
     [GeneratedRegex(@"^((info|warn): (Akka|ClusterActors)\b|info: Microsoft\.Hosting\.Lifetime)")]
     private static partial Regex Routine();

@@ -28,6 +28,16 @@ public sealed class DevInstanceLogSpecs
     public void A_store_that_is_only_slow_is_no_error_during_the_start(bool isShown, bool isStarting, string problem) =>
         Assert.Equal(isShown ? NoStore + problem : "", Show(NoStore + problem, isStarting));
 
+    [Theory]
+    [InlineData("fail", "KeyManagement.KeyRingProvider[48]", "An error occurred while reading the key ring.")]
+    [InlineData("info", "Internal.DataProtectionHostedService[61]", "Key ring failed to load during application startup.")]
+    public void A_key_ring_that_cannot_be_read_is_an_error_only_after_the_start(string level, string source, string message)
+    {
+        var entry = $"{level}: Microsoft.AspNetCore.DataProtection.{source}\n      {message}\n      DataException: no reply\n         at Store.GetAsync()";
+
+        Assert.Equal(("", entry), (Show(entry, isStarting: true), Show(entry, isStarting: false)));
+    }
+
     private static string Show(string entry, bool isStarting)
     {
         const string Routine = "info: ClusterActors.Actors.Node[0]\n      ready";
