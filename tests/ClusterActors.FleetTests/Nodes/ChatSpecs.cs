@@ -39,6 +39,9 @@ public class ChatSpecs
         await ShowsAsync(bo, "yes");
         Assert.Equal("lobby", await bo.RunAsync("document.title"));
 
+        using var typed = await browser.OpenAsync($"http://127.0.0.1:{second.BusinessPorts[0]}/#100%");
+        Assert.Equal("100%", await typed.RunAsync("document.getElementById('room').value"));
+
         await AsksACshBBrainManagerAsync(bo, second.BusinessPorts[0]);
     }
 
