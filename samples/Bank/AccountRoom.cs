@@ -4,15 +4,16 @@ namespace Bank;
 
 /// <summary>One account. Only its owners can see it and pay from it.</summary>
 [Room("account")]
-public sealed class AccountRoom : Room<Account>, IRoomAccess, IRoomView<Account>
+public sealed class AccountRoom : Room<Account>, IRoomAccess, IRoomView<AccountView>
 {
     private const long WelcomeGift = 100;
     private const int MaxOwners = 10;
+    private const int RememberedTransfers = 100;
 
     /// <summary>Decides each call and each read of a user. It runs again after each change, so a removed owner sees nothing more.</summary>
     public bool Allows(string? user, RoomAccess access) => State.Owners.Contains(user);
 
-    public Account View(string? viewer) => State;
+    public AccountView View(string? viewer) => new(State.Balance, State.Owners);
 
     public void Handle(Open open)
     {
@@ -22,13 +23,15 @@ public sealed class AccountRoom : Room<Account>, IRoomAccess, IRoomView<Account>
 
     public void Handle(Transfer transfer)
     {
+        if (State.Transfers.Contains(transfer.Id))
+            return;
         if (transfer.Amount < 1)
             throw Refuse("The amount must be at least 1.");
         if (transfer.Amount > State.Balance)
             throw Refuse($"The account has only {State.Balance}.");
 
-        // The balance, the line, the credit and the call's key are saved in one write. The credit then arrives once.
-        Save(State with { Balance = State.Balance - transfer.Amount });
+        // The balance, the line, the credit and the id are saved in one write. The credit then arrives once.
+        Save(State with { Balance = State.Balance - transfer.Amount, Transfers = [transfer.Id, .. State.Transfers.Take(RememberedTransfers - 1)] });
         History.Append(new Line(Caller!, transfer.To, -transfer.Amount));
         Send<AccountRoom>(transfer.To, new Credit(Caller!, Id, transfer.Amount));
     }

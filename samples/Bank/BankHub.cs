@@ -11,12 +11,15 @@ public sealed class BankHub(IRooms rooms) : Hub
     public IAsyncEnumerable<HistoryEntry<Line>> Lines(string account, long after, CancellationToken cancel) =>
         AccountOf(account).WatchHistoryAsync<Line>(after, cancel);
 
-    public async Task Transfer(string account, string to, long amount, string key)
+    public async Task Transfer(string account, string id, string to, long amount, string key)
     {
+        if (id is not { Length: > 0 and <= 64 })
+            throw Refusal("The id of a transfer has 1 to 64 characters.");
+
         // No account is ever deleted, so a repeat gets the same answer here.
         if (!await AccountOf(to).ExistsAsync())
             throw Refusal($"There is no account {to}.");
-        await AccountOf(account).CallOnceAsync(new Transfer(to, amount), key);
+        await AccountOf(account).CallOnceAsync(new Transfer(id, to, amount), key);
     }
 
     public Task AddOwner(string account, string user, string key) => AccountOf(account).CallOnceAsync(new AddOwner(Checked(user)), key);

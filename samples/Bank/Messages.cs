@@ -4,7 +4,14 @@ using ClusterActors.Rooms;
 namespace Bank;
 
 /// <summary>The saved state of an account. It has no owners until it is opened.</summary>
-public sealed record Account(long Balance, IReadOnlyList<string> Owners);
+public sealed record Account(long Balance, IReadOnlyList<string> Owners)
+{
+    /// <summary>The ids of the latest transfers from this account.</summary>
+    public IReadOnlyList<string> Transfers { get; init; } = [];
+}
+
+/// <summary>What the page shows of an account.</summary>
+public sealed record AccountView(long Balance, IReadOnlyList<string> Owners);
 
 /// <summary>An entry of an account's history.</summary>
 /// <param name="By">The user who made the transfer.</param>
@@ -16,7 +23,10 @@ public sealed record Line(string By, string Other, long Amount);
 public sealed record Open : IRoomCall;
 
 /// <summary>Pays another account. The hub sends it.</summary>
-public sealed record Transfer(string To, long Amount) : IRoomCall;
+/// <param name="Id">Chosen by the page, which sends it again after a reload. A command's key does not survive that.</param>
+/// <param name="To">The other account.</param>
+/// <param name="Amount">At least 1.</param>
+public sealed record Transfer(string Id, string To, long Amount) : IRoomCall;
 
 /// <summary>Receives the money of a transfer. The paying account sends it.</summary>
 public sealed record Credit(string By, string From, long Amount) : IRoomCall;

@@ -11,20 +11,26 @@ builder.Services.AddValidation().AddAuthorization().AddAuthentication().AddCooki
 builder.Services.AddDataProtection().SetApplicationName("Bank").PersistKeysToClusterActors();
 builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
 builder.Services.AddRoom<AccountRoom>().AddRoomProjection<AccountRoom, AccountRows>();
-if (builder.Configuration.GetConnectionString("Fleet") is { } fleet)
+var fleet = builder.Configuration.GetConnectionString("Fleet");
+if (fleet is not null)
     builder.Services.AddClusterActorsPostgreSql(fleet);
 builder.Services.AddDbContext<BankDb>(database =>
 {
     if (builder.Configuration.GetConnectionString("PostgreSql") is { } server)
         database.UseNpgsql(server);
     else
-        database.UseSqlite(builder.Configuration.GetConnectionString("Sqlite"));
+        database.UseSqlite(builder.Configuration.GetConnectionString("Sqlite") ?? $"Data Source={SqliteFile()}");
 });
 
 var app = builder.Build();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapClusterActorsScripts();
-app.MapHub<BankHub>("/bank").RequireAuthorization();
+app.MapHub<BankHub>("/bank", options => options.CloseOnAuthenticationExpiration = true).RequireAuthorization();
 
 // A new account has no owner who could open it, so the application does that.
 app.MapPost("/login", async ([Required, RegularExpression(Names.Pattern)] string name, IRooms rooms) =>
@@ -49,3 +55,10 @@ app.MapGet("/admin/accounts", async (BankDb db) =>
 await using (var scope = app.Services.CreateAsyncScope())
     await scope.ServiceProvider.GetRequiredService<BankDb>().CreateTableAsync();
 await app.RunAsync();
+
+// The table is a copy of one fleet's rooms, so it must last as long as they do. Each run of "dev" has a new data directory.
+string SqliteFile()
+{
+    var folder = fleet is null ? builder.Configuration["ClusterActors:dataDirectory"] ?? ".clusteractors" : "";
+    return Path.Combine(Directory.CreateDirectory(Path.Combine(builder.Environment.ContentRootPath, folder)).FullName, "bank.db");
+}

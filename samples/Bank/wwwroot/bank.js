@@ -4,6 +4,10 @@ const $ = id => document.getElementById(id);
 const me = localStorage.getItem("user");
 const account = new URLSearchParams(location.search).get("account") ?? me;
 const hub = new signalR.HubConnectionBuilder().withUrl("bank", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
+const paymentKey = `payment of ${me}`, paymentTimeout = 120000;
+const unconfirmed = description => `${description} was not confirmed. Check the account before you try again.`;
+const isForbidden = error => error?.message.endsWith("(forbidden)");
+let shownOwners;
 
 function element(tag, properties, ...children) {
   const created = Object.assign(document.createElement(tag), properties);
@@ -11,28 +15,62 @@ function element(tag, properties, ...children) {
   return created;
 }
 
-// A command waits for the connection, and is repeated after a crash. It takes effect once, so the buttons need not be disabled.
-async function send(method, ...args) {
+function setText(target, text) {
+  if (target.textContent !== String(text)) target.textContent = text;
+}
+
+// A command waits for the connection, and is repeated after a crash. The page shows it until it has a reply. Returns whether it succeeded.
+async function send(description, method, args, options) {
+  const waiting = $("waiting").appendChild(element("span", {}, `${description} is waiting for the bank…`));
   $("notice").textContent = "";
   try {
-    await command(hub, method, [account, ...args]);
+    await command(hub, method, args, options);
+    return true;
   } catch (error) {
-    $("notice").textContent = error.message;
+    $("notice").textContent = error.mayHaveHappened ? unconfirmed(description) : error.message;
+    return false;
+  } finally {
+    waiting.remove();
   }
+}
+
+// A reload forgets all commands. So the tab keeps a payment until it has a reply, and sends it again with the same id.
+async function pay(payment) {
+  const { from, id, to, amount, deadline } = payment;
+  const [description, timeout] = [`The payment of ${amount} to ${to}`, deadline - Date.now()];
+  sessionStorage.setItem(paymentKey, JSON.stringify(payment));
+  $("pay").disabled = true;
+  if (timeout < 1) $("notice").textContent = unconfirmed(description);
+  else if (await send(description, "Transfer", [from, id, to, amount], { timeout })) $("transfer").reset();
+  sessionStorage.removeItem(paymentKey);
+  $("pay").disabled = false;
 }
 
 function onSubmit(id, handle) {
   $(id).onsubmit = event => {
     event.preventDefault();
     handle(event.target.elements);
-    event.target.reset();
   };
 }
 
 function showAccount({ balance, owners }) {
+  $("details").hidden = false;
+  $("forbidden").hidden = true;
   $("balance").textContent = balance;
-  $("owners").replaceChildren(...owners.map(owner =>
-    element("li", {}, owner, owner === account ? "" : element("button", { onclick: () => send("RemoveOwner", owner) }, "Remove"))));
+
+  // A browser drops a click if its button is replaced meanwhile. A view keeps the parts that have not changed.
+  if (owners === shownOwners) return;
+  shownOwners = owners;
+  const remove = owner => element("button", { onclick: () => send(`The removal of ${owner}`, "RemoveOwner", [account, owner]) }, "Remove");
+  $("owners").replaceChildren(...owners.map(owner => element("li", {}, owner, owner === account ? "" : remove(owner))));
+}
+
+// The watch tries again by itself, so the account returns if the user becomes an owner.
+function onWatchError(error) {
+  if (!isForbidden(error)) return console.error(error);
+  showAccount({ balance: "–", owners: [] });
+  $("details").hidden = true;
+  $("forbidden").hidden = false;
 }
 
 function showLine({ by, other, amount }) {
@@ -42,8 +80,18 @@ function showLine({ by, other, amount }) {
 async function showTable() {
   try {
     const { count, total, richest } = await (await fetch("admin/accounts")).json();
-    $("rows").replaceChildren(...richest.map(({ id, owners, balance }) => element("tr", {},
-      ...[element("a", { href: `?account=${id}` }, id), owners, balance].map(cell => element("td", {}, cell)))));
+
+    // The rows change in place, so that their links get every click.
+    const rows = $("rows").rows;
+    while (rows.length > richest.length) $("rows").deleteRow(-1);
+    while (rows.length < richest.length) $("rows").append(element("tr", {}, element("td", {}, element("a")), element("td"), element("td")));
+    richest.forEach(({ id, owners, balance }, index) => {
+      const [link, { cells }] = [rows[index].querySelector("a"), rows[index]];
+      link.href = `?account=${id}`;
+      setText(link, id);
+      setText(cells[1], owners);
+      setText(cells[2], balance);
+    });
     $("count").textContent = `Accounts: ${count}`;
     $("total").textContent = total;
   } catch {
@@ -62,19 +110,31 @@ async function signIn(name) {
   }
 }
 
+// A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
+addEventListener("click", event => {
+  if (event.detail < 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
 onSubmit("login", ({ user }) => signIn(user.value));
-onSubmit("transfer", ({ to, amount }) => send("Transfer", to.value, amount.valueAsNumber));
-onSubmit("share", ({ user }) => send("AddOwner", user.value));
+onSubmit("transfer", ({ to, amount }) => pay({
+  from: account, id: crypto.getRandomValues(new BigUint64Array(2)).join("-"), to: to.value, amount: amount.valueAsNumber, deadline: Date.now() + paymentTimeout,
+}));
+onSubmit("share", async ({ user }) => {
+  if (await send(`The new owner ${user.value}`, "AddOwner", [account, user.value])) $("share").reset();
+});
 
 if (me) {
   document.querySelector("main").hidden = false;
   $("account").textContent = `Account ${account}`;
-  watch(hub, "Watch", [account], showAccount);
+  watch(hub, "Watch", [account], showAccount, { onError: onWatchError });
   follow(hub, "Lines", [account], showLine, { last: 20, onTrimmed: () => $("lines").replaceChildren() });
   watchStatus(hub, (status, error) => {
-    const refusal = error?.statusCode === 401 ? "Please sign in again." : error?.message;
+    const refusal = error?.statusCode === 401 ? "Please sign in again." : isForbidden(error) ? `Signed in as ${me}` : error?.message;
     $("status").textContent = { live: `Signed in as ${me}`, reconnecting: "Connecting", refused: refusal }[status];
   });
   showTable();
+  const payment = JSON.parse(sessionStorage.getItem(paymentKey));
+  if (payment) pay(payment);
   await startWithRetry(hub);
 }

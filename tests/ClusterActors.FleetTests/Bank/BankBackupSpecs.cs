@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Rooms.Tests;
+using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.FleetTests.Bank;
@@ -8,7 +9,10 @@ namespace ClusterActors.FleetTests.Bank;
 [Trait("Subject", "PostgreSQL")]
 public sealed class BankBackupSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
-    private sealed record Payment(string From, string To, string Key);
+    private sealed record Payment(string From, string To, string Key)
+    {
+        public string Id { get; init; } = Guid.NewGuid().ToString();
+    }
 
     private sealed record Entry(long Number, Movement Value);
 
@@ -54,7 +58,7 @@ public sealed class BankBackupSpecs(PostgreSqlServer server) : IClassFixture<Pos
     private static string PartnerOf(string user) => Users[Array.IndexOf(Users, user) ^ 1];
 
     private static Task PayAsync(Dictionary<string, HubConnection> pages, Payment payment) =>
-        pages[payment.From].InvokeAsync("Transfer", payment.From, payment.To, 1, payment.Key).WaitAsync(Eventually.Limit);
+        pages[payment.From].InvokeAsync("Transfer", payment.From, payment.Id, payment.To, 1, payment.Key).WaitAsync(Eventually.Limit);
 
     /// <summary>Reads the whole history of an account, which must have no gap.</summary>
     private static async Task<Movement[]> ReadLinesAsync(HubConnection page, string account)
@@ -113,6 +117,10 @@ public sealed class BankBackupSpecs(PostgreSqlServer server) : IClassFixture<Pos
 
             // A repeated payment finds its key, and changes nothing.
             await Parallel.ForEachAsync(confirmed, async (payment, _) => await PayAsync(pages, payment));
+
+            // The sample also remembers the ids of payments, so only another id proves that the key is known.
+            var reused = await Assert.ThrowsAsync<HubException>(() => PayAsync(pages, confirmed[0] with { Id = "another" }));
+            Assert.Contains("key-reused", reused.Message, StringComparison.Ordinal);
             Assert.Equal(lines, await BalancesAsync(bank, pages));
         });
     }

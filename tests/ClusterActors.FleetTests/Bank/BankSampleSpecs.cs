@@ -8,7 +8,7 @@ public sealed class BankSampleSpecs
     private const string Table = "[...document.querySelectorAll('#rows td')].map(cell => cell.textContent).join('|')";
 
     [SkippableFact]
-    public async Task A_payment_during_a_restart_reaches_the_table_once_and_a_removed_owner_is_refused()
+    public async Task A_payment_during_a_restart_reaches_the_table_once_and_a_removed_owner_sees_nothing()
     {
         Requires.Linux("signals");
         SampleBank.RequireItsRuntime();
@@ -29,34 +29,72 @@ public sealed class BankSampleSpecs
         first.Send(Signal.Kill);
         await first.EndAsync();
         await SubmitAsync(ann, "transfer", "bo", "30");
+        await ShowsAsync(ann, "waiting", "The payment of 30 to bo is waiting for the bank…");
+        Assert.Equal("true", await ann.RunAsync("document.querySelector('#pay').disabled"));
         await SubmitAsync(ann, "share", "bo");
         await using var second = await StartAsync(port, data.Path);
         await ShowsAsync(bo, "lines", "ann sent 30 from ann");
         await ann.HoldsAsync($"{Table} === 'bo|bo|130|ann|ann, bo|70'");
 
-        await bo.RunAsync("setTimeout(() => location.assign('?account=ann'))");
+        await bo.HoldsAsync($"{Table} === 'bo|bo|130|ann|ann, bo|70'");
+        await bo.ClickAsync("#rows tr:last-child a", whilePressed: async () =>
+        {
+            await SubmitAsync(ann, "share", "cy");
+            await bo.HoldsAsync($"{Table}.includes('cy')");
+        });
         await ShowsAsync(bo, "balance", "70");
         await ann.HoldsAsync("(button => (button?.click(), button !== null))(document.querySelector('#owners button'))");
-        await bo.HoldsAsync("document.querySelector('#status').textContent.includes('forbidden')");
+        await bo.HoldsAsync("!document.querySelector('#forbidden').hidden && !document.querySelector('section').textContent.includes('70')");
         await ShowsAsync(ann, "total", "200");
     }
 
-    private static async Task<NodeProcess> StartAsync(int port, string data)
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_payment_without_a_reply_arrives_once_after_a_reload(bool hasArrived)
     {
-        var bank = NodeProcess.StartTool(
-            "dotnet", SampleBank.Folder, SampleBank.Program, $"--Urls=http://127.0.0.1:{port}", $"--ConnectionStrings:Sqlite=Data Source={data}/bank.db",
-            NodeProcess.OfHost($"dataDirectory={data}"));
-        try
+        SampleBank.RequireItsRuntime();
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var data = new ScratchFolder();
+        var port = FreePort.Next();
+        await using var bank = await StartAsync(port, data.Path);
+        await using var browser = Browser.Start("--disable-background-timer-throttling");
+        using var ann = await SignInAsync(browser, $"http://127.0.0.1:{port}/", "ann");
+        using var bo = await SignInAsync(browser, $"http://localhost:{port}/", "bo");
+
+        // The network loses the call, or its reply.
+        await ann.RunAsync(hasArrived
+            ? "(send => WebSocket.prototype.send = function (data) { if (data.includes('Transfer')) this.onmessage = null; send.call(this, data); })"
+                + "(WebSocket.prototype.send)"
+            : "WebSocket.prototype.send = () => {}");
+        await SubmitAsync(ann, "transfer", "bo", "30");
+        await ShowsAsync(bo, "balance", hasArrived ? "130" : "100");
+        await ann.ReloadAsync();
+
+        await ShowsAsync(ann, "balance", "70");
+        await ann.HoldsAsync("!document.querySelector('#pay').disabled");
+        await SubmitAsync(ann, "transfer", "bo", "1");
+        await ShowsAsync(bo, "balance", "131");
+    }
+
+    [SkippableFact]
+    public async Task A_fleet_with_a_new_data_directory_has_a_new_table()
+    {
+        SampleBank.RequireItsRuntime();
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using var browser = Browser.Start();
+        foreach (var user in new[] { "ann", "bo" })
         {
-            await Eventually.HoldsAsync(() => Task.FromResult(bank.Output.Contains("Now listening", StringComparison.Ordinal)), () => bank.Output);
-            return bank;
-        }
-        catch
-        {
-            await bank.DisposeAsync();
-            throw;
+            using var data = new ScratchFolder();
+            var port = FreePort.Next();
+            await using var bank = await StartAsync(port, data.Path);
+            using var page = await SignInAsync(browser, $"http://127.0.0.1:{port}/", user);
+
+            await page.HoldsAsync($"{Table} === '{user}|{user}|100'");
         }
     }
+
+    private static Task<NodeProcess> StartAsync(int port, string data) => SampleProcess.StartAsync("samples/Bank", SampleBank.Program, port, data);
 
     private static async Task<BrowserTab> SignInAsync(Browser browser, string address, string user)
     {

@@ -33,16 +33,45 @@ public sealed class BrowserTab : IDisposable
     /// <summary>Runs a line of JavaScript and brings back what it comes to, as text.</summary>
     public async Task<string> RunAsync(string script)
     {
+        var said = await SendAsync("Runtime.evaluate", new { expression = $"String({script})", returnByValue = true });
+        return (string?)said["result"]?["result"]?["value"] ?? throw new InvalidOperationException($"{script}: {said}");
+    }
+
+    /// <summary>Sends a command of the DevTools protocol, and returns its reply.</summary>
+    public async Task<JsonNode> SendAsync(string method, object parameters)
+    {
         using var limit = new CancellationTokenSource(Eventually.Limit);
         var id = ++_asked;
-        var question = new { id, method = "Runtime.evaluate", @params = new { expression = $"String({script})", returnByValue = true } };
-        await _tools.SendAsync(JsonSerializer.SerializeToUtf8Bytes(question), WebSocketMessageType.Text, true, limit.Token);
+        await _tools.SendAsync(JsonSerializer.SerializeToUtf8Bytes(new { id, method, @params = parameters }), WebSocketMessageType.Text, true, limit.Token);
         while (true)
         {
             var said = await ReadAsync(limit.Token);
             if ((int?)said["id"] == id)
-                return (string?)said["result"]?["result"]?["value"] ?? throw new InvalidOperationException($"{script}: {said}");
+                return said;
         }
+    }
+
+    /// <summary>Waits until an element is visible and enabled, and clicks it with the mouse.</summary>
+    /// <param name="selector">The element.</param>
+    /// <param name="count">2 for the second click of a double click.</param>
+    /// <param name="whilePressed">Runs before the mouse button is released.</param>
+    public async Task ClickAsync(string selector, int count = 1, Func<Task>? whilePressed = null)
+    {
+        var element = $"document.querySelector('{selector}')";
+        await SendAsync("Page.bringToFront", new { });
+        await HoldsAsync($"{element}?.checkVisibility() && !{element}.disabled");
+        var center = JsonSerializer.Deserialize<double[]>(await RunAsync(
+            $"({element}.scrollIntoView(), (box => `[${{box.x + box.width / 2}}, ${{box.y + box.height / 2}}]`)({element}.getBoundingClientRect()))"))!;
+        await SendAsync("Input.dispatchMouseEvent", new { type = "mousePressed", x = center[0], y = center[1], button = "left", clickCount = count });
+        await (whilePressed?.Invoke() ?? Task.CompletedTask);
+        await SendAsync("Input.dispatchMouseEvent", new { type = "mouseReleased", x = center[0], y = center[1], button = "left", clickCount = count });
+    }
+
+    /// <summary>Reloads the page, and waits for the new one.</summary>
+    public async Task ReloadAsync()
+    {
+        await RunAsync("(window.isReplaced = true, setTimeout(() => location.reload()))");
+        await Deployment.ThreeMachines.HoldsAcrossLoadsAsync(this, "!window.isReplaced && document.readyState === 'complete'");
     }
 
     /// <summary>Waits until a line of JavaScript is true.</summary>
