@@ -16,10 +16,17 @@ if (builder.Configuration.GetConnectionString("Fleet") is { } database)
     builder.Services.AddClusterActorsPostgreSql(database);
 
 var app = builder.Build();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapClusterActorsScripts();
-app.MapRoomHub("/chat", offer => offer.Room<ChatRoom>(RoomIds.Any).Call<Ask>().Call<Erase>().View().History<Line>(), typesFile: "rooms.d.ts")
-    .AllowAnonymous();
+app.MapRoomHub(
+    "/chat",
+    offer => offer.Room<ChatRoom>(RoomIds.Any).Call<Ask>().Call<StopAnswer>().Call<Erase>().View().History<Line>(),
+    typesFile: "rooms.d.ts").AllowAnonymous();
 app.Run();
 
 static IChatClient CreateModel(IConfiguration settings)

@@ -17,6 +17,8 @@ public sealed class ScriptedModel(string script) : IChatClient
             await pace.WaitForNextTickAsync(cancellationToken);
             yield return new ChatResponseUpdate(ChatRole.Assistant, letter.ToString());
         }
+
+        yield return new ChatResponseUpdate { FinishReason = ChatFinishReason.Stop };
     }
 
     public Task<ChatResponse> GetResponseAsync(

@@ -5,6 +5,7 @@ export interface Rooms {
     id: string;
     calls: {
       Ask: { input: AskInput; reply: void };
+      StopAnswer: { input: StopAnswerInput; reply: void };
       Erase: { input: EraseInput; reply: void };
     };
     view: ChatView;
@@ -19,6 +20,7 @@ export type AskInput = {
 export type ChatView = {
   readonly model: string | null;
   readonly draft: string;
+  readonly isAnswering: boolean;
 };
 
 export type EraseInput = {
@@ -28,6 +30,10 @@ export type EraseInput = {
 export type Line = {
   readonly role: string;
   readonly text: string;
+};
+
+export type StopAnswerInput = {
+  readonly [key: string]: never;
 };
 
 /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
 using ClusterActors.SignalR.Tests.Harness;
@@ -15,8 +16,14 @@ namespace ClusterActors.SignalR.Tests;
 /// <summary>The sample AiChat without a browser.</summary>
 public sealed class AiChatSpecs
 {
+    private static readonly string TypesFile = Path.Combine(Repository.Root, "samples/AiChat/rooms.d.ts");
+    private static readonly Lazy<string> CommittedTypes = new(() => File.ReadAllText(TypesFile));
+
     private sealed class ChatApp : WebApplicationFactory<AnswerJob>
     {
+        // Each start updates the file.
+        public string TypesBefore { get; } = CommittedTypes.Value;
+
         protected override void ConfigureWebHost(IWebHostBuilder builder) =>
             builder.UseSetting("Model:Script", "Hello").ConfigureLogging(logging => logging.ClearProviders());
     }
@@ -33,6 +40,48 @@ public sealed class AiChatSpecs
             LastChat = [.. messages.Select(message => $"{message.Role}: {message.Text}")];
             return IsDown ? throw new HttpRequestException("The model is down.") : base.GetStreamingResponseAsync(messages, options, cancellationToken);
         }
+    }
+
+    private sealed class FixedModel(string text, string? ending) : DelegatingChatClient(new ScriptedModel(""))
+    {
+        public override async IAsyncEnumerable<ChatResponseUpdate> GetStreamingResponseAsync(
+            IEnumerable<ChatMessage> messages, ChatOptions? options = null, [EnumeratorCancellation] CancellationToken cancellationToken = default)
+        {
+            if (ending == "hangs")
+                await Task.Delay(Timeout.Infinite, cancellationToken);
+            yield return new(ChatRole.Assistant, text) { FinishReason = ending is null ? null : new ChatFinishReason(ending) };
+        }
+    }
+
+    [Theory]
+    [InlineData("Hi", "stop", "user assistant")]
+    [InlineData("Hi", "length", "user assistant error")]
+    [InlineData("Hi", null, "user error")]
+    [InlineData(" ", "stop", "user error")]
+    [InlineData("Hi", "hangs", "user error")]
+    public async Task Only_a_whole_answer_is_saved_without_a_notice(string text, string? ending, string roles)
+    {
+        using var model = new FixedModel(text, ending);
+        using var settings = new ConfigurationManager();
+        settings.AddInMemoryCollection(ending == "hangs" ? [new("Model:MaxSilence", "00:00:00.05")] : []);
+        await using var room = TestRoom.Start<ChatRoom>(services: services =>
+            services.AddRoomJob<AnswerJob>().AddSingleton<IChatClient>(model).AddSingleton<IConfiguration>(settings));
+
+        await room.CallAsync(new Ask("One"));
+        await room.WaitForJobsAsync();
+
+        Assert.Equal(roles, string.Join(' ', (await room.GetHistoryAsync<Line>()).Select(line => line.Role)));
+        Assert.False((await room.GetViewAsync<ChatView>()).IsAnswering);
+    }
+
+    [Fact]
+    public async Task The_sample_has_the_types_that_its_start_writes()
+    {
+        await using var app = new ChatApp();
+
+        app.CreateClient().Dispose();
+
+        Assert.Equal((await File.ReadAllTextAsync(TypesFile)).ReplaceLineEndings(), app.TypesBefore.ReplaceLineEndings());
     }
 
     [Fact]

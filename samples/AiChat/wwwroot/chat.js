@@ -1,5 +1,6 @@
 const { roomsOf, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
-const [model, status, lines, draft, notice] = ["model", "status", "lines", "draft", "notice"].map(id => document.getElementById(id));
+const [model, status, lines, draft, notice, send, stop] =
+  ["model", "status", "lines", "draft", "notice", "send", "stop"].map(id => document.getElementById(id));
 const form = document.querySelector("form");
 
 // The address names the conversation, so a reload or a second window shows the same one.
@@ -11,15 +12,24 @@ const connection = new signalR.HubConnectionBuilder().withUrl("chat", withConnec
 /** @type {import("../rooms.js").RoomClient} */
 const rooms = roomsOf(connection);
 const chat = rooms.get("ai-chat", id);
-let newestDraft = "";
+let newestDraft = "", newestRole, isAnswering = false, endTimer;
 
 chat.watch(view => {
   model.textContent = view.model || "Scripted answers, not a real model";
 
-  // The view and the history arrive separately. The last draft stays until its line replaces it.
+  // The view and the history arrive separately. The last draft stays until its line replaces it, or for a second if that line was erased.
   newestDraft = view.draft;
-  if (newestDraft) draft.textContent = newestDraft;
+  stop.hidden = !view.isAnswering;
+  clearTimeout(endTimer);
+  if (view.isAnswering) showDraft(true);
+  else endTimer = setTimeout(showDraft, 1000, false);
 });
+
+function showDraft(isShown) {
+  isAnswering = isShown;
+  draft.textContent = newestDraft;
+  draft.hidden = !isAnswering || newestRole !== "user";
+}
 
 chat.follow(showLine, {
   onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove(),
@@ -34,10 +44,17 @@ function showLine({ role, text }, number) {
   line.append(erase);
   lines.append(line);
   if (role !== "user") notice.textContent = "";
-  draft.textContent = newestDraft;
-  draft.hidden = role !== "user";
+  newestRole = role;
+  showDraft(isAnswering);
 }
 
+// A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
+addEventListener("click", event => {
+  if (event.detail < 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
+stop.onclick = () => chat.call("StopAnswer").catch(error => notice.textContent = error.message);
 form.onsubmit = async event => {
   event.preventDefault();
   const text = form.question.value;
@@ -53,6 +70,6 @@ form.onsubmit = async event => {
 
 watchStatus(connection, (state, error) => {
   status.textContent = { live: "", reconnecting: "Connecting", refused: error?.message }[state];
-  form.querySelector("button").disabled = state !== "live";
+  send.disabled = stop.disabled = state !== "live";
 });
 await startWithRetry(connection);

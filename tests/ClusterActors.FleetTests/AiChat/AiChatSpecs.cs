@@ -23,16 +23,16 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
         using var page = await browser.OpenAsync(chat.Address);
 
         await page.HoldsAsync("document.querySelector('#model').textContent === 'mock'");
-        await AskAsync(Question);
-        await ShowsAsync($"user: {Question} | draft: {Beginning}");
-        await AskAsync("And why twice a day?");
+        await AskAsync(page, Question);
+        await ShowsAsync(page, chat, $"user: {Question} | draft: {Beginning}");
+        await AskAsync(page, "And why twice a day?");
         await page.HoldsAsync("document.querySelector('#notice').textContent === 'Wait until this answer is complete.'");
 
         // The job runs on the room's instance. The page reloads until it is there too, so that it also loses its connection.
         do
         {
             await page.RunAsync("(window.isOld = true, setTimeout(() => location.reload()))");
-            await ShowsAsync($"user: {Question} | draft: {Beginning}");
+            await ShowsAsync(page, chat, $"user: {Question} | draft: {Beginning}");
         }
         while (chat.Connected != chat.Requests.Last().Instance);
         var killed = chat.Connected;
@@ -40,36 +40,14 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
         await Eventually.HoldsAsync(() => Task.FromResult(chat.Requests.Last().Instance != killed), () => $"another instance asks the model\n{chat.Context}");
         chat.Finish();
 
-        await ShowsAsync($"user: {Question} | assistant: {Beginning}{Ending}");
+        await ShowsAsync(page, chat, $"user: {Question} | assistant: {Beginning}{Ending}");
         Assert.All(chat.Requests, request => Assert.Equal(Question, Assert.Single(request.Body.GetProperty("messages").EnumerateArray()).GetProperty("content").ToString()));
 
         // A late duplicate would appear before the next answer.
-        await AskAsync("Thanks");
-        await ShowsAsync($"user: {Question} | assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
+        await AskAsync(page, "Thanks");
+        await ShowsAsync(page, chat, $"user: {Question} | assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
         await page.RunAsync("(document.querySelector('#lines button').click(), true)");
-        await ShowsAsync($"assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
-
-        Task AskAsync(string text) =>
-            page.HoldsAsync($"(form => form.querySelector('button:enabled') !== null && (form.question.value = '{text}', form.requestSubmit(), true))(document.forms[0])");
-
-        Task ShowsAsync(string expected)
-        {
-            var shown = "";
-            return Eventually.HoldsAsync(
-                async () =>
-                {
-                    try
-                    {
-                        return (shown = await page.RunAsync($"window.isOld ? 'the old page' : {Bubbles}")) == expected;
-                    }
-                    catch (InvalidOperationException)
-                    {
-                        // The page was replaced during the question.
-                        return false;
-                    }
-                },
-                () => $"the page shows \"{expected}\" and not \"{shown}\"\n{chat.Context}");
-        }
+        await ShowsAsync(page, chat, $"assistant: {Beginning}{Ending} | user: Thanks | assistant: {Beginning}{Ending}");
     }
 
     [SkippableTheory]
@@ -77,4 +55,55 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
     [InlineData(true)]
     public Task A_page_ends_with_one_whole_answer_on_PostgreSQL(bool onPostgreSql) =>
         A_page_ends_with_one_question_and_one_whole_answer_after_a_reload_and_a_kill(onPostgreSql);
+
+    [SkippableFact]
+    public async Task A_hanging_answer_can_be_stopped_a_broken_one_starts_again_and_an_erased_one_leaves_no_bubble()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using var chat = new RunningAiChat();
+        await chat.StartAsync(database: null);
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync(chat.Address);
+        const string Stopped = "user: One | error: The answer was stopped.";
+
+        await AskAsync(page, "One");
+        await ShowsAsync(page, chat, $"user: One | draft: {Beginning}");
+        await page.ClickAsync("#stop");
+        await ShowsAsync(page, chat, Stopped);
+
+        await AskAsync(page, "Two");
+        await ShowsAsync(page, chat, $"{Stopped} | user: Two | draft: {Beginning}");
+        chat.BreakOffOnce();
+        chat.Finish();
+        await ShowsAsync(page, chat, $"{Stopped} | user: Two | assistant: {Beginning}{Ending}");
+        Assert.InRange(chat.Requests.Count, 3, int.MaxValue);
+
+        await page.ClickAsync("#lines p:last-child button");
+        await ShowsAsync(page, chat, $"{Stopped} | user: Two");
+        await page.ReloadAsync();
+        await page.HoldsAsync("document.querySelector('#model').textContent === 'mock'");
+        await ShowsAsync(page, chat, $"{Stopped} | user: Two");
+    }
+
+    private static Task AskAsync(BrowserTab page, string text) =>
+        page.HoldsAsync($"(form => form.querySelector('button:enabled') && (form.question.value = '{text}', form.requestSubmit(), true))(document.forms[0])");
+
+    private static Task ShowsAsync(BrowserTab page, RunningAiChat chat, string expected)
+    {
+        var shown = "";
+        return Eventually.HoldsAsync(
+            async () =>
+            {
+                try
+                {
+                    return (shown = await page.RunAsync($"window.isOld ? 'the old page' : {Bubbles}")) == expected;
+                }
+                catch (InvalidOperationException)
+                {
+                    // The page was replaced during the question.
+                    return false;
+                }
+            },
+            () => $"the page shows \"{expected}\" and not \"{shown}\"\n{chat.Context}");
+    }
 }

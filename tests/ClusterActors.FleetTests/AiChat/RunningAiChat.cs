@@ -26,6 +26,7 @@ internal sealed class RunningAiChat : IAsyncDisposable
     private volatile int[] _alive = [0, 1, 2];
     private volatile int _connected;
     private int _hubRequests;
+    private bool _breaksOff;
 
     public string Address => _front!.Urls.Single();
 
@@ -86,6 +87,9 @@ internal sealed class RunningAiChat : IAsyncDisposable
     /// <summary>Lets the model write the rest of its answers.</summary>
     public void Finish() => _finish.SetResult();
 
+    /// <summary>Lets the next answer end after its beginning, without an error.</summary>
+    public void BreakOffOnce() => Volatile.Write(ref _breaksOff, true);
+
     public async ValueTask DisposeAsync()
     {
         foreach (var instance in _instances)
@@ -114,10 +118,15 @@ internal sealed class RunningAiChat : IAsyncDisposable
         http.Response.ContentType = "text/event-stream";
         await WriteAsync(Beginning);
         await _finish.Task.WaitAsync(http.RequestAborted);
-        await WriteAsync(Ending);
+        if (Interlocked.Exchange(ref _breaksOff, false))
+            return;
+        await WriteAsync(Ending, "stop");
         await http.Response.WriteAsync("data: [DONE]\n\n");
 
-        Task WriteAsync(string content) =>
-            http.Response.WriteAsync($"data: {JsonSerializer.Serialize(new { id = "1", choices = new[] { new { index = 0, delta = new { content } } } })}\n\n");
+        Task WriteAsync(string content, string? reason = null)
+        {
+            var choice = new { index = 0, delta = new { content }, finish_reason = reason };
+            return http.Response.WriteAsync($"data: {JsonSerializer.Serialize(new { id = "1", choices = new[] { choice } })}\n\n");
+        }
     }
 }
