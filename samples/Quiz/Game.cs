@@ -4,18 +4,35 @@ using ClusterActors.SignalR;
 using Microsoft.AspNetCore.SignalR;
 
 public sealed record Question(string Text, string[] Choices, string? Answer);
-public sealed record Game(int Round, Question? Question, string[] Players, string[] Answered, ImmutableDictionary<string, int> Points);
+public sealed record Answer(int Round, string Choice, int Won);
+
+/// <summary>The saved state of a game. Pages never get it, because it has the answers of all players.</summary>
+public sealed record Game(int Round, Question? Question, string[] Players, string[] Answered, ImmutableDictionary<string, int> Points)
+{
+    public ImmutableDictionary<string, Answer> LastAnswers { get; init; } = [];
+    public DateTimeOffset ClosesAt { get; init; }
+    public bool WasInterrupted { get; init; }
+}
+
+/// <summary>All that one player's page shows, so that a reload loses nothing.</summary>
+public sealed record GameView(
+    int Round, Question? Question, string[] Players, string[] Answered, ImmutableDictionary<string, int> Points,
+    Answer? LastAnswer, DateTimeOffset ClosesAt, bool WasInterrupted);
+
+public sealed record ListedGame(string Id, int Round, bool IsRunning, string[] Players);
 public sealed record Start : IRoomCall;
 public sealed record Guess(int Round, string Choice) : IRoomCall<int>;
 public sealed record Finished(ImmutableDictionary<string, int> Points) : IRoomCall;
 
 public sealed class QuizHub(IRooms rooms) : Hub
 {
-    public async Task<IEnumerable<ListedRoom<Game>>> Lobby() =>
-        (await rooms.ListAsync<GameRoom, Game>()).Rooms.Where(game => game.State.Players.Length > 0);
+    public async Task<IEnumerable<ListedGame>> Lobby() => (await rooms.ListAsync<GameRoom, Game>()).Rooms
+        .Where(game => game.State.Players.Length > 0)
+        .Select(game => new ListedGame(game.Id, game.State.Round, game.State.Question is not null, game.State.Players));
     public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) =>
         rooms.Get<LeaderboardRoom>("all").As(Context.UserIdentifier).WatchChangesAsync(cancellation: cancel);
-    public Task Start(string game) => RoomOf(game).CallAsync(new Start());
+    public DateTimeOffset Now() => DateTimeOffset.UtcNow;
+    public Task Start(string game, string key) => RoomOf(game).CallOnceAsync(new Start(), key);
     public Task<int> Guess(string game, int round, string choice, string key) => RoomOf(game).CallOnceAsync(new Guess(round, choice), key);
     public async Task<IAsyncEnumerable<RoomChange>> Play(string game, CancellationToken cancel)
     {
@@ -27,47 +44,98 @@ public sealed class QuizHub(IRooms rooms) : Hub
 }
 
 [Room("game")]
-public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<Game>
+public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<GameView>
 {
-    public Game View(string? viewer) => State;
-    public void Handle(Start start) => Alarms.Set("next", State.Round == 0 ? Now : throw Refuse("The game has already started."));
+    private const int MaxPlayers = 8;
+    private static readonly TimeSpan TimeToAnswer = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan TimeToReturn = TimeSpan.FromMinutes(1);
 
-    public async Task<int> HandleAsync(Guess guess)
+    private bool HaveAllAnswered => State.Players.All(State.Answered.Contains);
+
+    public GameView View(string? viewer) => new(
+        State.Round, State.Question, State.Players, State.Answered, State.Points,
+        State.LastAnswers.GetValueOrDefault(viewer ?? ""), State.ClosesAt, State.WasInterrupted);
+
+    // Several players can click at the same time, and each gets what they asked for.
+    public void Handle(Start start)
+    {
+        if (State.Round == 0)
+            Alarms.Set("next", Now);
+    }
+
+    public int Handle(Guess guess)
     {
         var player = Caller!;
-        if (State.Question is null || guess.Round != State.Round || !State.Players.Except(State.Answered).Contains(player))
+        if (State.Question?.Choices.Contains(guess.Choice) != true || guess.Round != State.Round || !State.Players.Except(State.Answered).Contains(player))
             throw Refuse("You cannot answer this question.", "closed");
-        var secondsLeft = (Alarms.Get("next")!.Value - Now).Seconds;
+        var secondsLeft = Math.Max(0, (State.ClosesAt - Now).Seconds);
         var won = guess.Choice == questions[State.Round - 1].Answer ? 100 + (10 * secondsLeft) : 0;
-        var points = State.Points.SetItem(player, State.Points.GetValueOrDefault(player) + won);
-        await UpdateAsync(State with { Answered = [.. State.Answered, player], Points = points });
-        if (State.Players.All(State.Answered.Contains))
+        Save(State with
+        {
+            Answered = [.. State.Answered, player],
+            Points = State.Points.SetItem(player, State.Points.GetValueOrDefault(player) + won),
+            LastAnswers = State.LastAnswers.SetItem(player, new Answer(guess.Round, guess.Choice, won)),
+        });
+        if (HaveAllAnswered)
             Alarms.Set("next", TimeSpan.FromSeconds(1));
         return won;
     }
 
     protected override Game Initial() => new(Round: 0, Question: null, Players: [], Answered: [], Points: []);
-    protected override ValueTask OnUnsubscribedAsync(Subscriber player, CancellationToken cancel) => UpdateAsync(State);
-    protected override ValueTask OnSubscribedAsync(Subscriber player, CancellationToken cancel) =>
-        Subscribers.Count <= 8 ? UpdateAsync(State) : throw Refuse("The game is full.", "full");
+
+    // No player could answer while the room was down, so the open question gets its time again.
+    protected override ValueTask OnStartAsync(CancellationToken cancel)
+    {
+        if (State.Question is not null && !HaveAllAnswered)
+            StartClock(wasInterrupted: true);
+        return default;
+    }
+
+    protected override ValueTask OnSubscribedAsync(Subscriber player, CancellationToken cancel)
+    {
+        UpdatePlayers();
+        return State.Players.Length <= MaxPlayers ? default : throw Refuse("The game is full.", "full");
+    }
+
+    protected override ValueTask OnUnsubscribedAsync(Subscriber player, CancellationToken cancel)
+    {
+        UpdatePlayers();
+        return default;
+    }
 
     protected override ValueTask OnAlarmAsync(string name, CancellationToken cancel)
     {
+        if (name == "next")
+            AskNext();
+        else if (State is { Players: [], Question: null })
+            Delete();
+        return default;
+    }
+
+    private void AskNext()
+    {
         var question = State.Round < questions.Length ? questions[State.Round] with { Answer = null } : null;
+        Save(State with { Round = State.Round + 1, Question = question, Players = [], Answered = [], WasInterrupted = false });
+        UpdatePlayers();
         if (question is null)
             Send<LeaderboardRoom>("all", new Finished(State.Points));
         else
-            Alarms.Set("next", TimeSpan.FromSeconds(15));
-        return UpdateAsync(State with { Round = State.Round + 1, Question = question, Answered = [] });
+            StartClock(wasInterrupted: false);
     }
 
-    // A running game waits for players who reconnect. Any other game ends with its last player.
-    private ValueTask UpdateAsync(Game game)
+    private void StartClock(bool wasInterrupted)
     {
-        Save(game with { Players = [.. Subscribers.Select(player => player.User!).Distinct()] });
-        if (State is { Players: [], Question: null })
-            Delete();
-        return default;
+        Save(State with { ClosesAt = Now + TimeToAnswer, WasInterrupted = wasInterrupted });
+        Alarms.Set("next", State.ClosesAt);
+    }
+
+    // A player who reloads or reconnects is gone for a moment. An open question waits for that player, and so does an empty game.
+    private void UpdatePlayers()
+    {
+        var kept = State.Question is null ? [] : State.Players;
+        Save(State with { Players = [.. kept.Union(Subscribers.Select(player => player.User!))] });
+        if (State.Players.Length == 0)
+            Alarms.Set("abandoned", TimeToReturn);
     }
 }
 

@@ -12,11 +12,16 @@ builder.Services.AddRoom<GameRoom>().AddRoom<LeaderboardRoom>();
 builder.Services.AddSingleton(builder.Configuration.GetRequiredSection("Questions").Get<Question[]>()!);
 
 var app = builder.Build();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapClusterActorsScripts();
 app.MapPost("/login", ([Required, StringLength(20)] string name) =>
     Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, name)], "demo"))));
-app.MapHub<QuizHub>("/quiz").RequireAuthorization();
+app.MapHub<QuizHub>("/quiz", options => options.CloseOnAuthenticationExpiration = true).RequireAuthorization();
 if (app.Environment.IsDevelopment())
     app.MapClusterActorsDashboard("/fleet");
 app.Run();

@@ -4,7 +4,7 @@ const gameId = new URLSearchParams(location.search).get("game");
 const me = localStorage.getItem("player");
 const $ = id => document.getElementById(id);
 const hub = new signalR.HubConnectionBuilder().withUrl("quiz", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
-let shownRound;
+let game, pendingGuess, clockOffset = 0;
 
 /** Creates an element. Strings become text, never markup. */
 function element(tag, properties, ...children) {
@@ -24,39 +24,62 @@ const scoreRow = (player, points, note = "") =>
 
 async function showLobby() {
   const games = await hub.invoke("Lobby");
-  $("games").replaceChildren(...games.map(({ id, state }) => element("li", {}, element("a", { href: `?${new URLSearchParams({ game: id })}` },
-    element("span", {}, id, element("small", {}, state.players.join(", "))),
-    element("b", {}, state.round === 0 ? "Join" : state.question ? `Question ${state.round}` : "Finished")))));
+  $("games").replaceChildren(...games.map(({ id, round, isRunning, players }) => element("li", {}, element("a",
+    { href: `?${new URLSearchParams({ game: id })}` },
+    element("span", {}, id, element("small", {}, players.join(", "))),
+    element("b", {}, round === 0 ? "Join" : isRunning ? `Question ${round}` : "Finished")))));
   $("lobby").hidden = false;
 }
 
-function showGame({ round, question, players, answered, points }) {
+function showGame(view) {
+  const { round, question, players, answered, points, lastAnswer, wasInterrupted } = view;
+  const previous = game;
+  game = view;
   const scores = new Map([...players.map(player => [player, 0]), ...Object.entries(points)]);
   const ranking = [...scores].sort(([, one], [, other]) => other - one);
   const winners = ranking.filter(([, score]) => score === ranking[0][1]).map(([player]) => player);
   $("players").replaceChildren(...ranking.map(([player, score]) =>
     scoreRow(player, score, !players.includes(player) ? "left" : answered.includes(player) ? "answered" : "")));
   $("round").textContent = question ? `${gameId} · Question ${round}` : gameId;
-  $("title").textContent = question?.text ?? (round === 0 ? "Waiting for players" : winners.length > 1 ? "It is a draw!" : `${winners[0]} wins!`);
+  $("title").textContent = question?.text ?? (round === 0 ? "Waiting for players" : winners.length !== 1 ? "It is a draw!" : `${winners[0]} wins!`);
   $("start").hidden = round > 0;
   $("game").hidden = false;
-  if (round !== shownRound) {
-    shownRound = round;
+  $("remark").textContent = wasInterrupted ? "The game was interrupted, so this question has its full time again."
+    : round > 1 && !(lastAnswer?.round >= round - 1) ? `Question ${round - 1} closed without your answer.` : "";
+  if (round !== previous?.round) {
     notify();
-    $("clock").replaceChildren(...question ? [element("i", {})] : []);
-    $("choices").replaceChildren(...(question?.choices ?? []).map(choice => element("button", { onclick: event => guess(event.target, round, choice) }, choice)));
+    $("choices").replaceChildren(...(question?.choices ?? []).map(choice => element("button", { value: choice, onclick: () => guess(round, choice) },
+      choice, element("small"))));
   }
 
-  for (const button of $("choices").children) button.disabled = answered.includes(me);
+  showChoices();
+  showClock();
 }
 
-async function guess(button, round, choice) {
+function showChoices() {
+  const own = [game.lastAnswer, pendingGuess].find(answer => answer?.round === game.round);
+  for (const button of $("choices").children) {
+    const result = button.value !== own?.choice ? "" : own === pendingGuess ? "sending" : own.won > 0 ? "right" : "wrong";
+    button.disabled = Boolean(own);
+    button.className = result;
+    button.lastChild.textContent = { sending: "sending …", right: `✓ +${own?.won}`, wrong: "✗ wrong" }[result] ?? "";
+  }
+}
+
+function showClock() {
+  $("clock").hidden = !game?.question;
+  if (game?.question) $("clock").value = (Date.parse(game.closesAt) - Date.now() - clockOffset) / 1000;
+}
+
+// The result comes with the view, so a reload shows it too.
+async function guess(round, choice) {
+  const mine = pendingGuess = { round, choice };
+  showChoices();
   try {
-    const won = await command(hub, "Guess", [gameId, round, choice]);
-    button.className = won > 0 ? "right" : "wrong";
-    button.append(element("small", {}, won > 0 ? `✓ +${won}` : "✗ wrong"));
-    notify();
+    await command(hub, "Guess", [gameId, round, choice]);
   } catch (error) {
+    if (pendingGuess === mine) pendingGuess = undefined;
+    showChoices();
     showError(error);
   }
 }
@@ -68,6 +91,9 @@ function showStatus(status, error) {
   $("me").textContent = me;
   $("login").hidden = true;
   refreshLobby();
+
+  // The clock uses the server's time, because a phone's can be wrong.
+  if (gameId) hub.invoke("Now").then(now => { clockOffset = Date.parse(now) - Date.now(); }, console.error);
 }
 
 function refreshLobby() {
@@ -87,11 +113,24 @@ $("sign-in").onsubmit = async event => {
   localStorage.setItem("player", name);
   location.reload();
 };
-$("start").onclick = () => hub.invoke("Start", gameId).catch(showError);
+$("start").onclick = async () => {
+  $("start").disabled = true;
+  await command(hub, "Start", [gameId]).catch(showError);
+  $("start").disabled = false;
+};
+
+// A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
+addEventListener("click", event => {
+  if (event.detail < 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
+
 if (me) watchStatus(hub, showStatus);
 if (gameId) watch(hub, "Play", [gameId], showGame);
 else watch(hub, "Leaderboard", [], best => $("best").replaceChildren(...best.map(score => scoreRow(score.key, score.value))));
 setInterval(refreshLobby, 2000);
+setInterval(showClock, 100);
 
 // A browser may keep the page and its connection for the back button.
 addEventListener("pagehide", () => hub.stop());
