@@ -17,6 +17,11 @@ if (builder.Configuration["OTEL_EXPORTER_OTLP_ENDPOINT"] is not null)
 }
 
 var app = builder.Build();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapHub<ChatHub>("/chat", options => options.AllowStatefulReconnects = true);
 app.Run();

@@ -9,7 +9,7 @@ var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddRazorPages();
 builder.Services.AddControllers();
 builder.Services.AddRazorComponents().AddInteractiveServerComponents();
-builder.Services.AddAuthentication().AddCookie(cookie => cookie.LoginPath = "/Login");
+builder.Services.AddAuthentication().AddCookie(cookie => cookie.LoginPath = cookie.AccessDeniedPath = "/Login");
 builder.Services.AddAuthorizationBuilder().AddPolicy("admins", policy => policy.RequireRole("admin"));
 
 // These lines and the dashboard below are all that the fleet needs.
@@ -19,7 +19,9 @@ builder.Services.AddHealthChecks().AddClusterActors();
 builder.Services.AddRoom<ProductRoom>();
 
 var app = builder.Build();
-app.UseStaticFiles();
+
+// Without this header, a browser keeps using the files that it has cached for this address.
+app.UseStaticFiles(new StaticFileOptions { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" });
 app.UseAntiforgery();
 app.MapRazorPages();
 app.MapControllers();

@@ -13,7 +13,12 @@ builder.Services.AddAuthorization();
 
 var app = builder.Build();
 var catalog = new Catalog();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapClusterActorsScripts();
 issuer.Map(app);
 

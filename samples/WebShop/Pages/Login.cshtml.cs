@@ -21,4 +21,10 @@ public sealed class LoginModel(IConfiguration configuration) : PageModel
         await HttpContext.SignInAsync(new ClaimsPrincipal(new ClaimsIdentity(claims, "demo")));
         return LocalRedirect(Url.IsLocalUrl(returnUrl) ? returnUrl : "/");
     }
+
+    public async Task<IActionResult> OnPostSignOutAsync()
+    {
+        await HttpContext.SignOutAsync();
+        return RedirectToPage();
+    }
 }

@@ -17,12 +17,23 @@ watchStatus(hub, (status, error) => {
 });
 startWithRetry(hub);
 
-document.getElementById("announce").onsubmit = async event => {
+const form = document.getElementById("announce");
+form.onsubmit = async event => {
   event.preventDefault();
-  const { text } = event.target.elements;
-  const reply = await fetch("/api/announcements", {
-    method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ text: text.value }),
-  });
-  if (reply.ok) text.value = "";
-  show("error", reply.ok ? "" : `The announcement failed with status ${reply.status}.`);
+  const { text, send } = form.elements;
+  send.disabled = true;
+  show("error", "");
+  try {
+    const reply = await fetch("/api/announcements", {
+      method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ text: text.value }), signal: AbortSignal.timeout(15000),
+    });
+    if (reply.ok) text.value = "";
+    else show("error", `The announcement failed with status ${reply.status}.`);
+  } catch {
+    show("error", "The shop did not reply, so the announcement may not have been sent.");
+  }
+  send.disabled = false;
 };
+
+// The reply can arrive between the two clicks of a double click.
+form.elements.send.onclick = event => { if (event.detail > 1) event.preventDefault(); };

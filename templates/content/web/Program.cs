@@ -8,7 +8,12 @@ builder.Services.AddRoom<AuctionRoom>();
 
 var app = builder.Build();
 app.UseRoomRefusals();
-app.UseFileServer();
+
+// Without this header, a browser keeps showing the page that it has cached for this address.
+app.UseFileServer(new FileServerOptions
+{
+    StaticFileOptions = { OnPrepareResponse = file => file.Context.Response.Headers.CacheControl = "no-cache" },
+});
 app.MapClusterActorsScripts();
 
 // Any visitor can start any number of lots. Before you publish this, add a login and choose a stricter RoomIds.

@@ -143,6 +143,12 @@ const sale = await api("GET", "sale");
 showItem(sale.item);
 setInterval(renderClock, 200);
 
+// A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
+addEventListener("click", event => {
+  if (event.detail < 2 || !event.target.closest("button")) return;
+  event.preventDefault();
+  event.stopPropagation();
+}, { capture: true });
 for (const button of element("raises").children) button.onclick = () => bid(Number(button.value));
 element("next").onclick = () => api("POST", `sale/after/${item.lot}`).catch(showError);
 element("sign-in").onsubmit = async event => {
