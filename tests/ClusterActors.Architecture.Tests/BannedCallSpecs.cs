@@ -13,6 +13,7 @@ public class BannedCallSpecs
         new("ClusterActors.Membership.FleetActors.FleetActor`1", "Akka.Actor.Futures::Ask", "it is how a handler, which is not an actor, waits for the reply of a user's actor"),
         new("ClusterActors.Worker.Clients.Dispatch.HandlerCall", "System.Runtime.CompilerServices.ValueTaskAwaiter::GetResult", "it consumes a ValueTask that has completed"),
         new("ClusterActors.Store.Files.BusyFiles", "System.Threading.Thread::Sleep", "its callers block on the disk anyway, and Windows reports no closing of a file"),
+        new("ClusterActors.Rooms.Context.ReadLane", "System.Threading.Tasks.TaskFactory::StartNew", "Task.Run takes no scheduler, and no step is asynchronous"),
         new("ClusterActors.SignalR.RoomHubs.HubPolicies", "System.Runtime.CompilerServices.TaskAwaiter::GetResult", "an endpoint's convention is synchronous"),
         new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter::GetResult", "IDistributedCache has synchronous members"),
         new("ClusterActors.Web.Applications.Blocking", "System.Runtime.CompilerServices.TaskAwaiter`1::GetResult", "IXmlRepository has only synchronous members"),
