@@ -22,7 +22,7 @@ internal sealed class ForwardingLink : IAsyncDisposable
     private ForwardingLink(BackupStream stream, TimeSpan timeout) => (_stream, _timeout) = (stream, timeout);
 
     /// <summary>Opens a link to the fleet store, or to the local store <paramref name="origin"/>. <paramref name="by"/> is the caller's name.</summary>
-    /// <exception cref="WorkerUnreachableException">The worker is unreachable, refuses, or runs version 0.6 or older.</exception>
+    /// <exception cref="WorkerUnreachableException">The worker is unreachable or refuses.</exception>
     public static async Task<ForwardingLink> OpenAsync(
         ServerAddress worker, string? origin, string by, ClientSettings settings, TimeProvider time, CancellationToken cancellation)
     {

@@ -65,8 +65,7 @@ public sealed class ManagerClient : IAsyncDisposable
         ViewAsync(0, cancellation);
 
     /// <summary>Returns all servers, and the newest events that the replying manager has seen (action 9).</summary>
-    /// <param name="events">The maximum number of events, 0 to <see cref="FleetEvent.MaxEvents"/>. Version 0.5 returns
-    /// none.</param>
+    /// <param name="events">The maximum number of events, 0 to <see cref="FleetEvent.MaxEvents"/>.</param>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="events"/> is out of range.</exception>
     /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
@@ -83,8 +82,8 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <summary>Returns the leader's view of all partitions and local stores (action 75).</summary>
     /// <param name="cancellation">Cancels the request.</param>
     /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
-    /// <exception cref="RequestRefusedException">A manager refused, with <see cref="FailureCode.UnknownAction"/> if it runs
-    /// version 0.6 or older, or with <see cref="FailureCode.NotAuthority"/> if no leader was found in time.</exception>
+    /// <exception cref="RequestRefusedException">A manager refused, with <see cref="FailureCode.UnknownAction"/> if it does not
+    /// support the request, or with <see cref="FailureCode.NotAuthority"/> if no leader was found in time.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
     public Task<DataView> DataAsync(CancellationToken cancellation = default) => AskLeaderAsync(
         new InventoryRequest.View(),

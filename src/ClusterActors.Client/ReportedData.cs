@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Client;
 
 /// <summary>
-/// Builds a data view from the workers' reports, for a manager of version 0.6 or older. It has no partitions, and lacks the
+/// Builds a data view from the workers' reports, for the dashboard of a standalone server. It has no partitions, and lacks the
 /// stores of workers that the manager has forgotten.
 /// </summary>
 internal static class ReportedData

@@ -48,13 +48,13 @@ internal sealed record MemberSetup(Config Defaults, Func<Config?, Config> Merge,
 /// <summary>The Akka.Cluster roles that tell what a member can do.</summary>
 internal static class MemberRoles
 {
-    /// <summary>The member takes part in the lease protocol. Members of version 0.6 do not.</summary>
+    /// <summary>The member takes part in the lease protocol. Version 0.16 requires this role.</summary>
     public const string Leases = "fleet:leases";
 
     /// <summary>The member runs rooms or users' actors.</summary>
     public const string Host = "fleet:host";
 
-    /// <summary>The member is a worker that reports the activity of its hubs and rooms. Members of version 0.9 do not.</summary>
+    /// <summary>The member is a worker that reports the activity of its hubs and rooms.</summary>
     public const string Activity = "fleet:activity";
 
     private const string MaxLeasePrefix = "fleet:max-lease-ms:";
@@ -62,7 +62,7 @@ internal static class MemberRoles
     /// <summary>Returns the role of a member that relies on no lease that is longer than its <c>authority.lease</c> (M5).</summary>
     public static string OfMaxLease(TimeSpan lease) => FormattableString.Invariant($"{MaxLeasePrefix}{(long)LeaseState.DurationFor(lease).TotalMilliseconds}");
 
-    /// <summary>Returns the longest lease that a member relies on; null before version 0.10.</summary>
+    /// <summary>Returns the longest lease that a member relies on; null if its roles name none.</summary>
     public static TimeSpan? MaxLeaseOf(IEnumerable<string> roles) =>
         roles.FirstOrDefault(role => role.StartsWith(MaxLeasePrefix, StringComparison.Ordinal)) is { } role
         && int.TryParse(role.AsSpan(MaxLeasePrefix.Length), CultureInfo.InvariantCulture, out var milliseconds)

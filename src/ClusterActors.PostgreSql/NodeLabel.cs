@@ -3,9 +3,9 @@ using System.Globalization;
 namespace ClusterActors.PostgreSql;
 
 /// <summary>The text in the column <c>node</c> of the list of nodes. Further columns would need a migration that the role may not be allowed to run.</summary>
-/// <remarks>Versions 0.9 and 0.10 evaluate only the side, which must stay at the end. Version 0.8 evaluates nothing.</remarks>
+/// <remarks>The side must stay at the end, where other nodes read it and where stored rows have it.</remarks>
 /// <param name="Node">The node's id.</param>
-/// <param name="Marks">The marks of the secrets that it accepts (D12); none before version 0.11.</param>
+/// <param name="Marks">The marks of the secrets that it accepts (D12); none in a row that version 0.10 or earlier has left.</param>
 /// <param name="Side">The size of its side while it cannot reach the leader (D9); otherwise 0.</param>
 internal sealed record NodeLabel(string Node, IReadOnlyList<string> Marks, int Side)
 {

@@ -10,8 +10,8 @@ namespace ClusterActors.SignalR;
 /// <remarks>
 /// A refusal is a prefix, the reason, and <c>(CODE; may have happened)</c> with either part optional. The application's words are enclosed
 /// on both sides, so they cannot be taken for anything else. Only <see cref="PrefixWithProof"/> tells a client that its attempt has changed
-/// nothing. Clients before version 0.12 take that prefix for SignalR's own, and look at the ending instead. SignalR's text for an exception
-/// can begin with the same proof, which clients of version 0.16 ignore there. The tests of both clients list the texts in command-histories.json.
+/// nothing. SignalR's text for an exception can begin with the same proof, which clients of version 0.16 ignore there.
+/// The tests of both clients list the texts in command-histories.json.
 /// </remarks>
 internal static partial class CommandReplies
 {

@@ -10,7 +10,7 @@ namespace ClusterActors.SignalR;
 /// <list type="number">
 /// <item>The client opens the stream <see cref="Method"/> on each connection. No hub has that method, so an older server replies with an error.</item>
 /// <item><see cref="RoomProtocol"/> writes the user's tag in place of that error. The stream then lasts as long as the connection.</item>
-/// <item>The client appends <c>-user-TAG</c> to the page in the keys of that user's commands. Version 0.10 takes it for a part of the page.</item>
+/// <item>The client appends <c>-user-TAG</c> to the page in the keys of that user's commands.</item>
 /// <item><see cref="RoomRefusals"/> refuses a command whose tag is not that of the connection, before the hub method can choose a room.</item>
 /// </list>
 /// </remarks>

@@ -48,7 +48,7 @@ public interface IHubUsers<THub>
     Task RemoveFromGroupAsync(string user, string group, CancellationToken cancellation = default);
 }
 
-/// <summary>Finds a user's connections in the hub's group of that user. It needs only operations that workers have had since version 0.7.</summary>
+/// <summary>Finds a user's connections in the hub's group of that user.</summary>
 internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
     where THub : Hub
 {

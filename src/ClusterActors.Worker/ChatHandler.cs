@@ -59,7 +59,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
             client.Send(Event(("event", "refused"), ("id", fields.GetValueOrDefault("id")), ("msg", Wording.WithoutControls(error))));
     }
 
-    /// <summary>Delivers a message from an operator or a worker of version 0.5 to the local members.</summary>
+    /// <summary>Delivers a message from an operator to the local members.</summary>
     public ExchangeReply OnExchange(string from, ExchangeMessage message)
     {
         ArgumentNullException.ThrowIfNull(message);

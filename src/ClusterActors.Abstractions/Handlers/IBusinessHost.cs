@@ -215,7 +215,7 @@ public interface IBusinessHost
     Task<ExchangeReply> ExchangeAsync(string to, ExchangeMessage message, TimeSpan? timeout = null);
 }
 
-/// <summary>Lets the built-in chat work with workers of version 0.5.</summary>
+/// <summary>Lets the built-in chat deliver what the command <c>exchange</c> sends to this worker.</summary>
 internal interface ILocalGroups
 {
     /// <summary>Sends another server's text to a group's local members. An empty id keeps it out of the history.</summary>

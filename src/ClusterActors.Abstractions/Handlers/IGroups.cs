@@ -113,7 +113,7 @@ public sealed record GroupMembers
     public IReadOnlyList<string> Users { get; init; } = [];
 
     /// <summary>
-    /// The connections in ordinal order of their ids, at most 1,000 per worker. Workers of version 0.6 are counted but list none.
+    /// The connections in ordinal order of their ids, at most 1,000 per worker.
     /// </summary>
     public IReadOnlyList<GroupMember> Connections { get; init; } = [];
 

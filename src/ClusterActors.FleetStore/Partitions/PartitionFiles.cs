@@ -25,7 +25,7 @@ internal sealed class PartitionFiles(string directory)
     private const string TableName = "placement.json";
     private const int MaxBytes = 1024 * 1024;
 
-    // Version 0.7 refuses this format. It would otherwise take the partitions in the engine for lost.
+    // The partitions are in the engine. In the format 1, which version 0.7 has stored, each has a directory.
     private const int EngineFormat = 2;
 
     private readonly DurableFile _file = new(Path.Combine(directory, TableName), MaxBytes);
@@ -41,7 +41,7 @@ internal sealed class PartitionFiles(string directory)
 
     public string Directory => directory;
 
-    /// <summary>The name of a partition's store in the engine while it is the primary's. In version 0.7, it is that of a directory.</summary>
+    /// <summary>The name of a partition's store in the engine while it is the primary's. In data of version 0.7, it names a directory.</summary>
     public static string PrimaryOf(int partition) => string.Create(CultureInfo.InvariantCulture, $"primary-{partition}");
 
     /// <summary>The same while it is a replica.</summary>

@@ -63,7 +63,7 @@ internal sealed record PartitionsOptions
     /// <summary>Whether a primary refuses writes rather than continue without a replica.</summary>
     public bool NeedsTwoDisks(Redundancy redundancy) => redundancy.KeepsReplica || !Stores.Rules.Degrades;
 
-    /// <summary>Returns what this worker's settings leave of the planner's aim. A leader of version 0.7 has none.</summary>
+    /// <summary>Returns what this worker's settings leave of the planner's aim. A table that version 0.7 has stored has none.</summary>
     public Redundancy RedundancyOf(PlacementTable? table) => table?.Redundancy is { } planned
         ? new Redundancy(Grows ? Math.Clamp(planned.Replicas, 1, ReplicaSet.MaxReplicas) : Stores.Rules.Replicas, KeepsReplica && planned.KeepsReplica)
         : new Redundancy(Stores.Rules.Replicas, KeepsReplica: false);

@@ -38,7 +38,7 @@ internal sealed record PartitionsReport(string Node, string Address)
     /// <summary>The workers that its entries name. Sent with claims, and while the leader has another store.</summary>
     public string[]? Named { get; init; }
 
-    /// <summary>Whether its disk is below the reserve. A stalled disk sets it too, so that a leader of version 0.8 avoids the worker.</summary>
+    /// <summary>Whether its disk is below the reserve. A stalled disk sets it too.</summary>
     public bool IsFull { get; init; }
 
     /// <summary>Whether its disk does not complete writes, so that it can be neither fenced nor promoted.</summary>

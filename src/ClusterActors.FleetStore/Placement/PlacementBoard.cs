@@ -21,7 +21,7 @@ internal sealed class PlacementBoard
 /// <param name="Store">The store; null until its first use.</param>
 /// <param name="Copies">The configured number of replicas per partition.</param>
 /// <param name="Partitions">One status per partition.</param>
-/// <param name="Workers">The workers that have reported to this leader, by node id. Version 0.6 does not report.</param>
+/// <param name="Workers">The workers that have reported to this leader, by node id.</param>
 internal sealed record PlacementStatus(StoreIdentity? Store, int Copies, ImmutableArray<PartitionStatus> Partitions, ImmutableArray<HolderStatus> Workers);
 
 /// <summary>The status of one partition.</summary>

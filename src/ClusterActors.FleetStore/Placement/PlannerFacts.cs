@@ -150,7 +150,7 @@ internal sealed record SeenWorker(PartitionsReport Report, TimeSpan At, TimeSpan
     /// <summary>The partitions whose takeover waits for replicas, and since when.</summary>
     public ImmutableDictionary<int, TimeSpan> AwaitingSince { get; init; } = ImmutableDictionary<int, TimeSpan>.Empty;
 
-    /// <summary>The entries that it offers for lost registers. Version 0.7 offers only those of its running primaries.</summary>
+    /// <summary>The entries that it offers for lost registers: its claims, completed with the entries of its running primaries.</summary>
     /// <exception cref="FormatException">One of those is invalid.</exception>
     public IReadOnlyDictionary<int, Ownership> Claims { get; } = (Report.Claims ?? [])
         .Concat(Report.Primaries.Select(one => OriginRegister.Parse(one.Register).Active is { } entry ? new RegisterClaim(one.Partition, entry) : null)

@@ -134,7 +134,7 @@ internal sealed record FleetContact(bool IsWorker)
             : $"this server cannot reach a majority of the voters; it has no link to {string.Join(", ", missing)}";
     }
 
-    /// <summary>Nodes before version 0.9 do not report their database, but a leader that replies has one.</summary>
+    /// <summary>Whether the database works for other nodes. A peer reports its database, and a leader that replies has one.</summary>
     private bool DoOthersWork(LeadershipSnapshot newest, TimeSpan now) =>
         newest.State is { Database: { Standing.WorkedAt: { } workedAt } database, Settings.Lease: var lease }
         && (newest.Servers.Values.Any(peer => peer.Status.Database is not null && now - peer.At < lease && peer.At - workedAt > lease)

@@ -12,7 +12,7 @@ internal static class ChangeOfLease
         if (state is not { Database: null, CandidateState: null, LeaderState.VotersChangedAt: null } || !state.MayAct(now))
             return null;
 
-        // A voter of version 0.9 reports no lease, and so holds the change back.
+        // A voter whose lease is not known holds the change back.
         var statuses = state.Voters.Voters.Select(voter => StatusOf(voter, newest, now)).ToList();
         if (statuses[0]?.Lease is not { } lease || lease == state.Voters.Lease || !statuses.TrueForAll(status => status?.Lease == lease))
             return null;

@@ -191,28 +191,28 @@ internal sealed record VoterReport(long Promised, bool Admitted, TimeSpan Silent
 /// <param name="Voter">Null if it is not a voter.</param>
 internal sealed record PeerStatus(string Address, string Run, VoterSetId Set, string Node, int Role, int Workers, VoterReport? Voter)
 {
-    /// <summary>The version of its program; null before version 0.7.</summary>
+    /// <summary>The version of its program.</summary>
     public string? Release { get; init; }
 
-    /// <summary>Milliseconds since its process started; null before version 0.7.</summary>
+    /// <summary>Milliseconds since its process started.</summary>
     public long? Uptime { get; init; }
 
-    /// <summary>The URL of its dashboard; null if it offers none, and before version 0.12.</summary>
+    /// <summary>The URL of its dashboard; null if it offers none.</summary>
     public string? Dashboard { get; init; }
 
-    /// <summary>The identity of the database that it uses; null while that does not work, and before version 0.9.</summary>
+    /// <summary>The identity of the database that it uses; null while that does not work.</summary>
     public string? Database { get; init; }
 
     /// <summary>The identity of another database that it has been led to, until it has accepted that one.</summary>
     public string? NextDatabase { get; init; }
 
-    /// <summary>Its <c>authority.lease</c>, in whole milliseconds; null before version 0.10.</summary>
+    /// <summary>Its <c>authority.lease</c>, in whole milliseconds.</summary>
     public TimeSpan? Lease { get; init; }
 
     /// <summary>Whether it can run its rooms and actors.</summary>
     public HostState Host { get; init; }
 
-    /// <summary>The load of a dedicated manager. It is null for a worker, whose reports have it, and before version 0.15.</summary>
+    /// <summary>The load of a dedicated manager. It is null for a worker, whose reports have it.</summary>
     public ManagerLoad? Load { get; init; }
 }
 
@@ -222,7 +222,7 @@ internal sealed record ManagerLoad(double? CpuUsage, double? ProcessCpuUsage, lo
 /// <summary>What a node reports about its rooms and actors (M7).</summary>
 internal enum HostState
 {
-    /// <summary>It has none, is in neither of the other states, or runs a version before 0.14.</summary>
+    /// <summary>It has none, or is in neither of the other states.</summary>
     Unknown,
 
     /// <summary>It holds a member's lease, and is ready.</summary>

@@ -26,7 +26,7 @@ internal enum Eligibility
     /// <summary>It reports that it is still starting.</summary>
     Starting,
 
-    /// <summary>It is stopping or cannot write. A worker before version 0.10 reports its start like this too.</summary>
+    /// <summary>It is stopping or cannot write.</summary>
     NotReady,
 
     /// <summary>An operator has drained it.</summary>

@@ -7,7 +7,7 @@ namespace ClusterActors.Membership.Leases;
 /// <param name="Order">The number of members seen before it.</param>
 internal sealed record WatchedMember(bool IsHost, long Order)
 {
-    /// <summary>The longest lease that it relies on (M5); null if it is no host, and before version 0.10.</summary>
+    /// <summary>The longest lease that it relies on (M5); null if it is no host, or names none.</summary>
     public TimeSpan? MaxLease { get; init; }
 
     /// <summary>Since when some member has been missing its heartbeats; null if it is reachable.</summary>

@@ -27,7 +27,7 @@ internal sealed record LeaseRequest(long Uid, TimeSpan SentAt, int Suspects) : I
 /// <param name="Quorum">If the sender is a voter that knows of no acting leader, the size of a majority of voters; otherwise 0.</param>
 internal sealed record LeaseReply(long Uid, TimeSpan SentAt, LeaseReplyKind Kind, TimeSpan Duration, int Quorum) : ILeaseMessage
 {
-    /// <summary>The epoch of a leader that keeps the rules M3 and M4; 0 from other members, and from version 0.8.</summary>
+    /// <summary>The epoch of a leader that keeps the rules M3 and M4; 0 from other members.</summary>
     public long Epoch { get; init; }
 }
 

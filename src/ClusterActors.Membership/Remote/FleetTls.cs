@@ -46,7 +46,7 @@ internal sealed class FleetTls(params ImmutableArray<SharedSecret> secrets) : Se
 /// <summary>Mutual TLS that accepts only a peer with the <see cref="FleetKey"/> of one secret.</summary>
 internal sealed class FleetIdentity
 {
-    // Version 0.6 negotiates no protocol, and would not understand announcements.
+    // A peer that negotiates no protocol gets no announcements.
     private static readonly SslApplicationProtocol WithAnnouncements = new("cluster-actors/2");
 
     // Versions up to 0.14 lack it.

@@ -5,7 +5,7 @@ namespace ClusterActors.PostgreSql.Admission;
 /// <summary>What the marks of a row tell a starting node about the node that has written it.</summary>
 internal enum Kinship
 {
-    /// <summary>The row has no marks, because its node is older than version 0.11.</summary>
+    /// <summary>The row has no marks, because version 0.10 or earlier has left it.</summary>
     Unknown,
 
     /// <summary>Both nodes accept a common secret.</summary>

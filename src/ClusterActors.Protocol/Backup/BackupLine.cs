@@ -177,10 +177,10 @@ public sealed record BackupStreamRequest(string Origin, string Node, StreamUse U
     internal const int MinLeaseMs = 1_000;
     internal const int MaxLeaseMs = 300_000;
 
-    /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19). Version 0.7 ignores that.</summary>
+    /// <summary>Whether the sender asks for a shared link (PROTOCOL.md section 4.19).</summary>
     internal bool IsShared { get; init; }
 
-    /// <summary>The sender's <c>authority.lease</c> in milliseconds; null if it is not a worker, and before version 0.10.</summary>
+    /// <summary>The sender's <c>authority.lease</c> in milliseconds; null if it is not a worker.</summary>
     internal int? LeaseMs { get; init; }
 
     /// <summary>When the sender created the local store, in Unix milliseconds, if it did so because it found no other copy.</summary>

@@ -21,7 +21,7 @@ public sealed record NegotiateRequest(string HubPath, string Query, string? Leas
     private const int TokenLength = 22;
     private const char BeforeLease = '.';
 
-    // Workers of version 0.7 know only the first name. The second is for applications that use the first themselves.
+    // Version 0.16 sends and reads both names. The second is for applications that use the first themselves.
     private const string LeaseName = "lease";
     private const string OtherLeaseName = "clusteractors-lease";
 

@@ -125,7 +125,7 @@ public sealed record ServerReport
     /// <summary>Whether a load balancer sends it clients, through the port of its application. <c>hosted</c> (extension), 1 or absent.</summary>
     public bool Hosted { get; init; }
 
-    /// <summary>The version of the program, such as <c>0.7.0</c>. Parameter <c>release</c> (extension).</summary>
+    /// <summary>The version of the program, such as <c>0.16.0</c>. Parameter <c>release</c> (extension).</summary>
     public string? Release { get; init; }
 
     /// <summary>The version of the handler's assembly, unless the handler is built in. Parameter <c>handlerVersion</c> (extension).</summary>

@@ -28,7 +28,6 @@ internal enum JobsOrder
 /// Action 81: lists the jobs and schedules of a fleet, or changes one of them (PROTOCOL.md section 4.20). The reply is
 /// <see cref="JobsView"/>.
 /// </summary>
-/// <remarks>It has an action of its own, because version 0.9 would ignore new parameters of action 80 and obey the others.</remarks>
 internal sealed record JobsRequest : Message
 {
     public const int Action = 81;

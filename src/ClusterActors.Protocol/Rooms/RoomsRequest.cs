@@ -33,7 +33,7 @@ public sealed record RoomsRequest : Message
 
     /// <summary>
     /// Parameter <c>prefix</c>, which may be empty: lists only the running rooms whose id begins with it, and also a page of such stored
-    /// rooms. Requires <see cref="Type"/>. Version 0.7 ignores it.
+    /// rooms. Requires <see cref="Type"/>.
     /// </summary>
     public string? Prefix { get; init; }
 
@@ -42,7 +42,7 @@ public sealed record RoomsRequest : Message
 
     /// <summary>
     /// Parameter <c>delete</c>: deletes the room <see cref="Id"/> or, without one, a page of the rooms of <see cref="Type"/>. Requires
-    /// <see cref="Node"/>. Version 0.7 ignores it.
+    /// <see cref="Node"/>.
     /// </summary>
     public bool Deletes { get; init; }
 
@@ -55,13 +55,13 @@ public sealed record RoomsRequest : Message
     /// <summary>Whether the request deletes rooms or its reply contains ids or state, which is for operators only.</summary>
     public bool RevealsRooms => Id is not null || Prefix is not null || Count > 0 || Deletes;
 
-    /// <summary>Parameter <c>resolve</c>: retries or drops the one-way calls that the room <see cref="Id"/> has set aside. Version 0.8 ignores it.</summary>
+    /// <summary>Parameter <c>resolve</c>: retries or drops the one-way calls that the room <see cref="Id"/> has set aside.</summary>
     internal string? Resolve { get; init; }
 
     /// <summary>Parameter <c>key</c>: selects one of those calls.</summary>
     internal string? Key { get; init; }
 
-    /// <summary>Parameter <c>confirm</c>: also retries the calls that would repeat what their calls to other rooms have done. Version 0.10 drops it.</summary>
+    /// <summary>Parameter <c>confirm</c>: also retries the calls that would repeat what their calls to other rooms have done.</summary>
     internal bool IsConfirmed { get; init; }
 
     /// <summary>Returns why the request is invalid, or null.</summary>

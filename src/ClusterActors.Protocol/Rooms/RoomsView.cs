@@ -173,15 +173,15 @@ public sealed record RunningRoom(string Type, string Id, string Node);
 [EditorBrowsable(Never)]
 public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null)
 {
-    /// <summary>Its undelivered one-way calls; null from version 0.8.</summary>
+    /// <summary>Its undelivered one-way calls.</summary>
     [JsonInclude]
     internal RoomCalls? Calls { get; set; }
 
-    /// <summary>Its jobs; null from version 0.8.</summary>
+    /// <summary>Its jobs.</summary>
     [JsonInclude]
     internal RoomJob[]? Jobs { get; set; }
 
-    /// <summary>Those of the <see cref="Alarms"/> that wait for an operator; null from version 0.9.</summary>
+    /// <summary>Those of the <see cref="Alarms"/> that wait for an operator.</summary>
     [JsonInclude]
     internal string[]? SetAsideAlarms { get; set; }
 

@@ -10,7 +10,7 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Replication.Disk;
 
 /// <summary>
-/// A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, and so were partitions in 0.7.
+/// A directory that holds one store: <c>origin.json</c>, a log and a RocksDB. Local stores are kept like this, as are partitions stored by 0.7.
 /// </summary>
 internal sealed partial record DirectoryPlace(string Directory, long SegmentBytes, long MemoryBytes) : StorePlace(Directory, SegmentBytes, MemoryBytes)
 {

@@ -10,7 +10,6 @@ namespace ClusterActors.Rooms.Access;
 /// <list type="bullet">
 /// <item>As a caller, such a worker may name no caller, and does not check its watchers. <see cref="RefusalOf"/> refuses those requests.</item>
 /// <item>As a forwarder, it must pass the envelope on whole, and as a host it must refuse it. <see cref="Envelope.ForRules"/> ensures both.</item>
-/// <item>Version 0.9 neither runs the room nor reads its history, because it refuses the format of the record.</item>
 /// <item>A client that it adds to the room's group receives nothing, because each message goes to the checked subscribers by name.</item>
 /// </list>
 /// </remarks>
@@ -39,7 +38,7 @@ internal static class AccessRules
         if (!type.HasRules)
             return senderHasRules ? OtherVersion(request, $"The room's worker has a version of {type.Class.Name} without access rules.") : null;
 
-        // Version 0.9 does not name rooms and jobs as the server, but their requests show where they come from.
+        // A request from a room or a job shows where it comes from, even if it names no caller.
         var hasCaller = request.Body.Caller.Kind != CallerKind.None || request.Callers.Length > 0;
         return request.Body switch
         {

@@ -262,7 +262,7 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Throw(RoomException failure)
     {
-        // No caller waits for a start, and version 0.8 refuses it. A call whose kind version 0.16 refuses is made again as a plain one.
+        // No caller waits for a start. A call whose kind version 0.16 refuses is made again as a plain one.
         if (_body is not StartRequest && (_body.Kind, failure.Error) is not (RequestKind.CallExisting, RoomError.Unknown))
             Owner.Monitor?.CallFailed(Room.Type, Room.Id, failure);
         SetException(failure);

@@ -3,10 +3,10 @@ using System.Text.Json.Serialization;
 namespace ClusterActors.Rooms.Jobs;
 
 /// <summary>What is stored for a schedule, and the decisions about its times. The names of all members are part of the stored format.</summary>
-/// <remarks>Version 0.9 knows only the parameters. It keeps the other members as they are, so they can be older than the parameters.</remarks>
+/// <remarks>In a state that version 0.9 has stored, the other members can be missing, or older than the parameters.</remarks>
 /// <param name="Cron">The expression with which <paramref name="Next"/> was found.</param>
 /// <param name="Zone">The id of its time zone.</param>
-/// <param name="Next">When the next run is due; <see langword="null"/> while it is paused, which version 0.9 therefore respects.</param>
+/// <param name="Next">When the next run is due; <see langword="null"/> while it is paused.</param>
 /// <param name="LastDue">The time of the last scheduled run that has begun.</param>
 /// <param name="LastProblem">Why the last run that has ended was given up; <see langword="null"/> if it has succeeded.</param>
 internal sealed record ScheduleState(string Cron, string Zone, DateTimeOffset? Next, DateTimeOffset? LastDue, string? LastProblem)

@@ -46,7 +46,7 @@ internal sealed class JsonCarrier
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
     public byte[] Write(object? value) => JsonText.Compact(WriteEscaped(value));
 
-    /// <summary>Writes a value exactly as the user's options do, and as version 0.11 has sent and stored it.</summary>
+    /// <summary>Writes a value exactly as the user's options do, and as version 0.11 has stored it.</summary>
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
     public byte[] WriteEscaped(object? value)
     {
@@ -107,8 +107,8 @@ internal sealed class JsonCarrier
         return read.Value;
     }
 
-    // Up to version 0.12, the application's options read the product's values too. If a converter accepts only its own spelling, as one
-    // that encrypts does, a mixed fleet and a rollback need that spelling.
+    // Readers try the application's options first, so the writer must use a spelling that those read correctly. A converter may accept
+    // only its own spelling, as one that encrypts does.
     private byte[] ForOlderVersions(object? value, byte[] standard)
     {
         var options = _application.Options;

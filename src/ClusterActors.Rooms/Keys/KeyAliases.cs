@@ -6,13 +6,13 @@ namespace ClusterActors.Rooms.Keys;
 
 /// <summary>Recognizes the repeat of a call whose JSON differs each time, for example because a converter encrypts an argument.</summary>
 /// <remarks>
-/// A key depends on the JSON of its call, and version 0.11 must find it. No sender can tell whether a converter always writes the same.
+/// A key depends on the JSON of its call, and stored keys must still be found. No sender can tell whether a converter always writes the same.
 /// So a call whose JSON comes from the application's code also has a <see cref="KeyAlias"/>, which depends on its values:
 /// <list type="number">
 /// <item>Whenever a room stores anything under such a key, it also stores which key the alias stands for.</item>
 /// <item>A call that arrives with a stored alias continues with that key instead of its own.</item>
 /// </list>
-/// The entry adds about 80 bytes, and is part of the stored format. Version 0.11 keeps it, and no call has its id.
+/// The entry adds about 80 bytes, and is part of the stored format. No call has its id.
 /// </remarks>
 internal static class KeyAliases
 {

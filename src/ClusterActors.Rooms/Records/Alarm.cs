@@ -5,7 +5,7 @@ namespace ClusterActors.Rooms.Records;
 /// <summary>An alarm.</summary>
 /// <param name="Due">When it fires, in Unix milliseconds.</param>
 /// <param name="Failures">How often its handler has thrown in a row.</param>
-/// <param name="Trace">The turn that has set it, if that was traced. Version 0.9 drops it.</param>
+/// <param name="Trace">The turn that has set it, if that was traced.</param>
 internal readonly record struct Alarm(long Due, int Failures = 0, TraceOrigin? Trace = null)
 {
     /// <summary>For how many milliseconds other rooms remember the calls of an alarm that has not completed.</summary>

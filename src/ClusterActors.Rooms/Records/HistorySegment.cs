@@ -5,7 +5,7 @@ namespace ClusterActors.Rooms.Records;
 
 /// <summary>An entry as it is stored.</summary>
 /// <param name="Time">When it was appended, in Unix milliseconds.</param>
-/// <param name="Value">The entry as JSON; <see langword="null"/> if it is erased. Version 0.9 then refuses the segment, and shows no empty entry.</param>
+/// <param name="Value">The entry as JSON; <see langword="null"/> if it is erased.</param>
 internal sealed record HistoryItem(
     long Time, [property: JsonConverter(typeof(RawJson)), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] byte[]? Value = null)
 {
@@ -41,8 +41,7 @@ internal sealed record HistoryItem(
 internal sealed record HistorySegment(string Id, long First, IReadOnlyList<HistoryItem> Items)
 {
     /// <summary>
-    /// For a record without entries, how many are about to be written to it. See <see cref="History.SegmentStore"/>. Version 0.10 ignores
-    /// it.
+    /// For a record without entries, how many are about to be written to it. See <see cref="History.SegmentStore"/>.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Claimed { get; init; }

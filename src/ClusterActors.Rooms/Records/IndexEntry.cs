@@ -33,7 +33,7 @@ internal abstract record IndexEntry
     /// <summary>Has a scanner wake the room at a time.</summary>
     /// <param name="At">The time in Unix milliseconds.</param>
     /// <param name="WasDueSoon">
-    /// Whether that was within <see cref="RoomRecord.MaxRetryDelay"/> when the entry was added. Version 0.10 does not mark its entries.
+    /// Whether that was within <see cref="RoomRecord.MaxRetryDelay"/> when the entry was added. Entries stored by version 0.10 lack the mark.
     /// </param>
     public sealed record Wake(long At, bool WasDueSoon) : IndexEntry
     {

@@ -31,8 +31,8 @@ internal enum JobPhase
 /// <summary>A job that has not ended, with the steps of its life. Times are Unix milliseconds.</summary>
 /// <remarks>
 /// The names of all members are part of the stored format.
-/// Version 0.9 keeps only the members up to <see cref="TraceParent"/>. The last two phases are therefore stored as a <see cref="RetryAt"/>
-/// that never arrives, so that it neither runs nor loses such a job.
+/// A job that version 0.9 has stored has only the members up to <see cref="TraceParent"/>. The last two phases are stored as a
+/// <see cref="RetryAt"/> that never arrives.
 /// </remarks>
 /// <param name="Type">The name of its input's type.</param>
 /// <param name="Input">The input as JSON.</param>

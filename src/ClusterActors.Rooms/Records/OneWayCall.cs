@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Primitives;
 namespace ClusterActors.Rooms.Records;
 
 /// <summary>A one-way call that its target has not confirmed yet. The names of all members are part of the stored format.</summary>
-/// <remarks>Version 0.8 drops the members that describe failures. It then retries the call, also one that was set aside.</remarks>
+/// <remarks>A call that version 0.8 has stored lacks the members that describe failures, and is not set aside.</remarks>
 /// <param name="Type">The target's room type.</param>
 /// <param name="Id">The target's id.</param>
 /// <param name="Call">The name of the call; empty for the end of a stream.</param>
@@ -36,15 +36,15 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetAside { get; init; }
 
-    /// <summary>Its first position, once it has been set aside. The keys of its nested calls come from that one. Version 0.10 drops it.</summary>
+    /// <summary>Its first position, once it has been set aside. The keys of its nested calls come from that one. Records of version 0.10 lack it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public CallPosition? Origin { get; init; }
 
-    /// <summary>When the first failed attempt began whose nested calls may have taken effect, in Unix milliseconds; 0 if none. Version 0.10 drops it.</summary>
+    /// <summary>When the first failed attempt began whose nested calls may have taken effect, in Unix milliseconds; 0 if none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long EffectsSince { get; init; }
 
-    /// <summary>The turn that has sent it, if that was traced. Version 0.9 drops it.</summary>
+    /// <summary>The turn that has sent it, if that was traced.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public TraceOrigin? Trace { get; init; }
 
@@ -87,7 +87,7 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
 /// <param name="Key">The <see cref="OneWayCall.Key"/> of one call; <see langword="null"/> for all.</param>
 internal sealed record Resolution(bool Drops, string? Key)
 {
-    /// <summary>Whether to retry also the calls whose nested calls would take effect a second time. Version 0.10 retries them in any case.</summary>
+    /// <summary>Whether to retry also the calls whose nested calls would take effect a second time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsConfirmed { get; init; }
 

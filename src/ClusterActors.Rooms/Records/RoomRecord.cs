@@ -22,7 +22,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The longest <see cref="RetryDelay"/>.</summary>
     public const long MaxRetryDelay = 5 * TimeSpan.MillisecondsPerMinute;
 
-    /// <summary>The time of work that is set aside. It is at the end of the year 9999, so that version 0.9 keeps the work and does not run it.</summary>
+    /// <summary>The time of work that is set aside. It is at the end of the year 9999, and is part of the stored format.</summary>
     public const long Never = 253_402_300_799_998;
 
     public static RoomRecord Empty { get; } = new(null, ImmutableDictionary.Create<string, Alarm>(StringComparer.Ordinal), null);
@@ -30,13 +30,13 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>The version of <see cref="State"/>; <see langword="null"/> if there is none, or version 0.7 has written the record.</summary>
     public int? StateVersion { get; init; }
 
-    /// <summary>The <see cref="JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Version 0.8 drops it.</summary>
+    /// <summary>The <see cref="JsonDialects.SampleOf"/> the naming policy of <see cref="State"/>. Records of version 0.8 lack it.</summary>
     public string? Naming { get; init; }
 
-    /// <summary>The <see cref="SavedRoom{TState}.Version"/> of its state; 0 if its type has no projection. Version 0.9 drops it.</summary>
+    /// <summary>The <see cref="SavedRoom{TState}.Version"/> of its state; 0 if its type has no projection. Records of version 0.9 lack it.</summary>
     public long Version { get; init; }
 
-    /// <summary>The turn that has saved its state, if that was traced and its type has a projection. Version 0.9 drops it.</summary>
+    /// <summary>The turn that has saved its state, if that was traced and its type has a projection.</summary>
     public TraceOrigin? Trace { get; init; }
 
     /// <summary>
@@ -53,7 +53,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Its jobs. See <see cref="JobTable"/>.</summary>
     public ImmutableDictionary<string, Job> Jobs { get; init; } = Job.None;
 
-    /// <summary>The position of its <see cref="IndexEntry.WorkMarker"/>. Version 0.9 drops it.</summary>
+    /// <summary>The position of its <see cref="IndexEntry.WorkMarker"/>. Records of version 0.9 lack it.</summary>
     public IndexPosition? Marker { get; init; }
 
     /// <summary>The turns that may have killed a process.</summary>

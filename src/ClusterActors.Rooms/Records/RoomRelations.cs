@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Records;
 /// <param name="EndedAt">When the sender ended the stream, in Unix milliseconds; 0 if it has not.</param>
 internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt = 0)
 {
-    /// <summary>The attempt of the next call that is known to have failed; 0 for none. Version 0.10 drops it.</summary>
+    /// <summary>The attempt of the next call that is known to have failed; 0 for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int FailedAttempt { get; init; }
 }
@@ -175,7 +175,7 @@ internal sealed record RoomRelations(
     public RoomRelations WithFailed(OneWayCall call, OneWayCall failed) => this with { Outgoing = Outgoing.Replace(call, Fitted(call, failed)) };
 
     /// <summary>Takes a call out of its stream, so that the later ones are delivered.</summary>
-    /// <remarks>It stays in <see cref="Outgoing"/>, which version 0.8 keeps. It goes to the front, because 0.8 appends to the last stream.</remarks>
+    /// <remarks>It stays in <see cref="Outgoing"/>, in front of the streams. That is part of the stored format.</remarks>
     public RoomRelations WithSetAside(OneWayCall call, OneWayCall aside)
     {
         var rest = WithoutOutgoing(call).Outgoing;

@@ -4,7 +4,7 @@ namespace ClusterActors.Rooms.Records;
 
 /// <summary>
 /// An alarm, a one-way call or a failure handler whose runs have begun and not ended, so that it may have killed their processes.
-/// The names of all members are part of the stored format. Version 0.9 drops it.
+/// The names of all members are part of the stored format.
 /// </summary>
 /// <param name="Runs">The number of those runs.</param>
 /// <param name="At">When the last one began or, during a pause, when the next may begin. In Unix milliseconds.</param>

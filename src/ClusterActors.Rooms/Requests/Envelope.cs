@@ -29,8 +29,8 @@ internal readonly record struct Caller(CallerKind Kind, string? User)
 
 /// <summary>The caller and the key of a request of any kind.</summary>
 /// <remarks>
-/// It travels in one of two ways. A required envelope wraps its request as <see cref="RequestKind.Enveloped"/>, which a worker of version 0.9
-/// forwards whole and refuses to run. Any other follows its request in the codec's item, where version 0.9 ignores it, and drops it when it forwards.
+/// It travels in one of two ways. A required envelope wraps its request as <see cref="RequestKind.Enveloped"/>. Any other follows its
+/// request in the codec's item. Version 0.16 sends and reads both.
 /// </remarks>
 /// <param name="Caller">The caller.</param>
 /// <param name="IsRequired">Whether the request must not run without the envelope.</param>
@@ -59,10 +59,10 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     /// <summary>Whether the sender's version of the room type has access rules, so that a version without them must refuse the request.</summary>
     public bool NeedsRules { get; init; }
 
-    /// <summary>The round of the outer call, if this is a nested one. See <see cref="Keys.ReadRounds"/>. Version 0.10 ignores it.</summary>
+    /// <summary>The round of the outer call, if this is a nested one. See <see cref="Keys.ReadRounds"/>.</summary>
     public ulong Round { get; init; }
 
-    /// <summary>Which attempt of a one-way call this is, from 1; 0 if that is not known. Version 0.10 neither sends nor reads it.</summary>
+    /// <summary>Which attempt of a one-way call this is, from 1; 0 if that is not known.</summary>
     public int Attempt { get; init; }
 
     /// <summary>The position of a nested call that is not a query.</summary>

@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Requests;
 /// <param name="Numbers">The position of a one-way call, or the attempt of a job; the default for none.</param>
 internal sealed record WireBody(RequestKind Kind, string Call, byte[] Payload, (long First, long Second) Numbers = default)
 {
-    /// <summary>An <see cref="Envelope"/> that the request can do without. A released worker ignores it.</summary>
+    /// <summary>An <see cref="Envelope"/> that the request can do without.</summary>
     public byte[]? Trailer { get; init; }
 
     /// <summary>Creates one whose payload is a value as JSON.</summary>

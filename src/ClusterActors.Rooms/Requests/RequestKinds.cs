@@ -14,22 +14,16 @@ internal enum RequestKind : byte
     Delete = 1,
     Wake = 2,
     KeepAlive = 3,
-
-    // Since version 0.8.
     OneWay = 4,
     EndOfStream = 5,
     Subscribe = 6,
     Unsubscribe = 7,
-
-    // Since version 0.9.
     Start = 8,
     Resolve = 9,
     Watch = 10,
     BeginJob = 11,
     EndJob = 12,
     JobCall = 13,
-
-    // Since version 0.10.
     Resume = 14,
     Attempt = 15,
     JobGivenUp = 16,

@@ -28,7 +28,7 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
-    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.14 ignores and drops it.</summary>
+    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.16 sends and reads it.</summary>
     public bool CanRestart { get; init; }
 
     /// <summary>The rooms that wait for this call, outermost first.</summary>
@@ -62,7 +62,7 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>The <see cref="ErrorType"/> of <see cref="RoomStatus.Overloaded"/> after a failed allocation. The caller makes a few more attempts.</summary>
     public const string MemoryType = "System.OutOfMemoryException";
 
-    /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code. Version 0.7 takes that reply for a failure.</summary>
+    /// <summary>Begins the <see cref="ErrorType"/> of a refusal, and is followed by its code.</summary>
     public const string RefusalType = "refusal:";
 
     /// <summary>The <see cref="ErrorType"/> with which a room refuses a one-way call for good, so that its sender sets it aside.</summary>
@@ -90,13 +90,13 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether the outcome is stored with the room's state, so that no other attempt can have another.</summary>
     public bool IsRecorded { get; init; }
 
-    /// <summary>Whether the call may have had an effect, whatever its status, such as through a nested call. Version 0.9 ignores it.</summary>
+    /// <summary>Whether the call may have had an effect, whatever its status, such as through a nested call.</summary>
     public bool MayHaveEffects { get; init; }
 
-    /// <summary>Whether access rules have denied the caller. Version 0.10 ignores it, and a stored receipt does not have it.</summary>
+    /// <summary>Whether access rules have denied the caller. A stored receipt does not have it.</summary>
     public bool IsDenial { get; init; }
 
-    /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing. Version 0.10 ignores it.</summary>
+    /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing.</summary>
     public bool HasOnlyRead { get; init; }
 
     /// <summary>Whether the call has published or called another room, so that it must not start anew. It is not serialized.</summary>

@@ -119,11 +119,11 @@ internal static class RoomCodec
     private const byte WantsReply = 2;
     private const byte CanRestart = 4;
 
-    // The flags of a reply, which follow the byte that tells of its effects. Version 0.11 takes the flag 2 for a proof that nothing has happened.
+    // The flags of a reply, which follow the byte that tells of its effects. The flag 2 is not used.
     private const byte IsDenial = 1;
     private const byte HasOnlyRead = 4;
 
-    // The upper half of the flags has the hops of the trace. Version 0.9 ignores it.
+    // The upper half of the flags has the hops of the trace.
     private const int HopsShift = 4;
 
     /// <summary>Appends a request.</summary>

@@ -42,10 +42,10 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
 
-    /// <summary>The Akka.Cluster role of the workers that report their reconnections. Versions up to 0.13 lack it.</summary>
+    /// <summary>The Akka.Cluster role of the workers that report their reconnections. Version 0.16 looks for it.</summary>
     public const string Role = "fleet:room-reconnections";
 
-    /// <summary>The Akka.Cluster role of the workers that accept a connection for batches. Versions up to 0.14 lack it.</summary>
+    /// <summary>The Akka.Cluster role of the workers that accept a connection for batches. Version 0.16 looks for it.</summary>
     public const string ConnectionRole = "fleet:room-connections";
 
     // A worker that has gone counts as unreachable after fewer, and the membership reports that.

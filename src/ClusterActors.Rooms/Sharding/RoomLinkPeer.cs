@@ -57,7 +57,7 @@ internal abstract class RoomLinkPeer(ICanTell link)
     }
 }
 
-/// <summary>A worker whose batches travel through Akka.Remote, because it has version 0.14 or earlier, or because the fleet has no secret.</summary>
+/// <summary>A worker whose batches travel through Akka.Remote, because the fleet has no secret.</summary>
 /// <param name="link">The worker's link actor.</param>
 /// <param name="self">This worker's link actor.</param>
 internal sealed class AkkaRemotePeer(ICanTell link, IActorRef self) : RoomLinkPeer(link)

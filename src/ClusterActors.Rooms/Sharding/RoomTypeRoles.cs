@@ -2,7 +2,7 @@ using Akka.Cluster;
 
 namespace ClusterActors.Rooms.Sharding;
 
-/// <summary>The Akka.Cluster roles with which a worker names its room types. A worker of version 0.10 has none.</summary>
+/// <summary>The Akka.Cluster roles with which a worker names its room types.</summary>
 internal static class RoomTypeRoles
 {
     private const string Prefix = "fleet:room-type:";

@@ -16,7 +16,7 @@ internal interface IRoomMessage;
 internal sealed record RoutedRequest(RoomRequest Request, Address? Origin) : IRoomMessage;
 
 /// <summary>The requests and replies that one worker had ready for another at the same moment. See <see cref="RoomCodec"/>.</summary>
-/// <remarks>An empty batch reports that its sender may have lost messages. Workers up to version 0.13 ignore it, and send none.</remarks>
+/// <remarks>An empty batch reports that its sender may have lost messages.</remarks>
 internal sealed record RoomLinkBatch(byte[] Bytes) : IRoomMessage, IDeadLetterSuppression;
 
 /// <summary>Sends a room's reply back to the caller's worker, through this worker's <see cref="RoomLinkActor"/>.</summary>

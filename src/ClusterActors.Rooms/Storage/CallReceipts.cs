@@ -74,7 +74,7 @@ internal sealed class CallReceipts
     }
 
     /// <summary>Stores only that a request has run, and returns its reply marked as recorded. The request must have changed nothing.</summary>
-    /// <remarks>The mark stops the other attempts of the call. It has the form of a failure, which version 0.14 keeps and returns unchanged.</remarks>
+    /// <remarks>The mark stops the other attempts of the call. It has the form of a failure.</remarks>
     public RoomReply Mark(RoomRequest request, RoomReply reply)
     {
         Record(request, RoomReply.Of(request, RoomStatus.Failed) with { ErrorType = RoomReply.MarkType });

@@ -5,7 +5,7 @@ using Items = System.ArraySegment<ClusterActors.Rooms.Watching.JsonSlice>;
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Finds the operations of a <see cref="RoomChange"/>. Values are equal if their JSON is, because one serializer has written both.</summary>
-/// <remarks>Clients of version 0.9 know no <c>move</c>, so a moved item is removed and added. The time is linear for each level of nesting.</remarks>
+/// <remarks>The clients know no <c>move</c>, so a moved item is removed and added. The time is linear for each level of nesting.</remarks>
 internal sealed class JsonDiff
 {
     /// <summary>How the items of two lists find each other. Each way handles what the one before has left.</summary>

@@ -16,7 +16,7 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonSli
     /// <summary>For an <c>append</c>, the bytes at the start of the value's JSON that the reader has.</summary>
     public int Known { get; init; }
 
-    /// <summary>For an <c>add</c> to an object, the member that follows the new one. Clients of version 0.9 add it at the end.</summary>
+    /// <summary>For an <c>add</c> to an object, the member that follows the new one.</summary>
     public string? Before { get; init; }
 
     /// <summary>Its approximate size as JSON.</summary>

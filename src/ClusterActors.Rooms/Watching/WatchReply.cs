@@ -16,7 +16,7 @@ internal readonly record struct TopicChange(long Number, TopicValue? Before, Top
 /// A reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
 /// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
-/// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has, so version 0.10 skips it.
+/// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has. Version 0.16 sends and reads that mark.
 /// </para>
 /// <para>Only a poll with <see cref="WatchPoll.Credit"/> gets the following:</para>
 /// <list type="bullet">

@@ -194,7 +194,7 @@ internal static class SegmentMark
 /// 12  u32      crc32c of bytes 0-11 and 16-63
 /// 16  i64      sequence of the first record
 /// 24  i64 i64  ownership and start of the record before it
-/// 40  i64      size of the file; 0 before version 0.9
+/// 40  i64      size of the file; 0 if written before version 0.9
 /// 48  16 bytes the segment's random id
 /// </code>
 /// Records (<see cref="RecordLayout"/>) and marks (<see cref="SegmentMark"/>) follow, then zeros to the end of the file. A

@@ -58,7 +58,7 @@ internal sealed class GroupBatch : NumberedExchange
         message.IsPlain ? 0 : GroupCodec.MaxSizeOf(message.Connection) + message.Except.Sum(GroupCodec.MaxSizeOf);
 
     /// <summary>
-    /// Removes the exclusions that do not concern a worker. A worker of version 0.6 has no connection ids, so it gets a plain message.
+    /// Removes the exclusions that do not concern a worker. If none remains, it gets a plain message.
     /// </summary>
     public static GroupMessage For(string node, GroupMessage message) =>
         message.Except.IsEmpty ? message : message with { Except = message.Except.RemoveAll(id => !IsAt(node, id)) };

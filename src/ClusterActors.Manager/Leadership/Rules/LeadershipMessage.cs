@@ -79,7 +79,7 @@ internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : L
     /// </summary>
     public sealed record Confirmed(ManagerRun From, VoterSetId Set, string Id, Incarnation Known) : IncarnationMessage(From, Set)
     {
-        /// <summary>Whether the sender has started empty and knows of no leader (A16). Version 0.11 neither sends nor reads it.</summary>
+        /// <summary>Whether the sender has started empty and knows of no leader (A16).</summary>
         public bool IsFresh { get; init; }
     }
 

@@ -119,7 +119,7 @@ internal sealed record EntryFileHeader(string Origin, EntryVersion Point, DateTi
 /// <param name="Date">When the export started.</param>
 internal sealed record FleetFileHeader(int Partitions, int Sections, DateTimeOffset Date) : FileHeader
 {
-    /// <summary>Whether all partitions show the same moment. Version 0.10 neither writes nor reads this.</summary>
+    /// <summary>Whether all partitions show the same moment. Files of version 0.10 and earlier lack this.</summary>
     public bool IsOneMoment { get; init; }
 }
 

@@ -136,7 +136,7 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
         }
     }
 
-    /// <summary>Connects to the first worker that accepts the link. Workers of version 0.6 refuse it.</summary>
+    /// <summary>Connects to the first worker that accepts the link.</summary>
     private async Task<ForwardingLink> ConnectToAnyAsync(CancellationToken cancellation)
     {
         var view = await fleet.DataAsync(cancellation);
