@@ -2,7 +2,7 @@
 import { count, isLost, Level } from "./fleet.js";
 
 const options = { content: "--content", prefix: "--data", keys: "--keys" };
-const titles = { content: "Text", prefix: "Prefix (empty for all entries)", keys: "Keys, separated by commas" };
+const titles = { content: "Text", prefix: "Prefix (empty for all)", keys: "Keys, separated by commas" };
 
 const receivers = (node, rows) => rows.filter(server => server.isWorker && !server.isApplication && !isLost(server) && server.node !== node);
 
