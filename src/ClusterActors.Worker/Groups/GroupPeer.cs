@@ -46,6 +46,9 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender, SendTime
     /// <summary>The groups that got members here before it had confirmed them; <see langword="null"/> if there are none.</summary>
     public LateJoins? LateJoins { get; set; }
 
+    /// <summary>The groups that had members here before it was known; <see langword="null"/> once it has said what they have missed.</summary>
+    public LateJoins? EarlierJoins { get; set; }
+
     /// <summary>Applies its list of wanted groups.</summary>
     /// <returns>False if an earlier part is missing, so that it has to start again.</returns>
     public bool ApplyInterest(GroupContent.Interest interest, TimeSpan now)

@@ -137,23 +137,26 @@ internal sealed class InterestPublisher
     public void CheckForGap(GroupPeer? peer, GroupMessage message, TimeSpan sentBy)
     {
         // Members that stay connected can miss more, so their gap is left to the answer.
-        if (peer?.LateJoins is not { } late || !_settings.CloseOnGap || !late.ShowsGap(message, sentBy))
+        if (peer is null || !_settings.CloseOnGap || (ShowingGap(peer.EarlierJoins) ?? ShowingGap(peer.LateJoins)) is not { } late)
             return;
         var group = GroupCodec.Hash(message.Group);
         late.JoinedAt.Remove(message.Group);
         late.Groups.Remove(group);
         GapFound?.Invoke(peer.Node, new GroupContent.Gap(WireAge.Of(_options.Now() - late.Since), IsAll: false, [group]));
+
+        LateJoins? ShowingGap(LateJoins? joins) => joins?.ShowsGap(message, sentBy) == true ? joins : null;
     }
 
-    /// <summary>A worker has appeared that the completed joins did not wait for. Once it knows the groups, it is asked what they have missed.</summary>
+    /// <summary>A worker has appeared that the completed joins did not wait for. It will be asked what they have missed.</summary>
     public void Discover(GroupPeer peer, IReadOnlyCollection<LocalGroup> groups)
     {
         if (groups.Min(group => group.JoinedAt) is not { } since)
             return;
+        peer.EarlierJoins = new LateJoins(since, new GroupSet(_settings.MaxBytes));
         foreach (var group in groups)
         {
             if (group.JoinedAt is { } joinedAt)
-                AddLateJoin(peer, group, since, joinedAt);
+                AddJoin(peer.EarlierJoins, group, joinedAt);
         }
     }
 
@@ -161,7 +164,10 @@ internal sealed class InterestPublisher
     public void Forget(LocalGroup group)
     {
         foreach (var peer in _fleet.Peers)
+        {
+            peer.EarlierJoins?.JoinedAt.Remove(group.Name);
             peer.LateJoins?.JoinedAt.Remove(group.Name);
+        }
     }
 
     /// <summary>Sends heartbeats and ends the waits that have timed out.</summary>
@@ -240,20 +246,20 @@ internal sealed class InterestPublisher
             if (group is null || !HasNotConfirmed(peer, group))
                 continue;
             MarkSilent(peer);
-            AddLateJoin(peer, group, peer.ConfirmedAt, _options.Now());
+            peer.LateJoins ??= new LateJoins(peer.ConfirmedAt, new GroupSet(_settings.MaxBytes));
+            AddJoin(peer.LateJoins, group, _options.Now());
         }
 
         group?.JoinedAt ??= _options.Now();
         callback();
     }
 
-    private void AddLateJoin(GroupPeer peer, LocalGroup group, TimeSpan since, TimeSpan joinedAt)
+    private static void AddJoin(LateJoins joins, LocalGroup group, TimeSpan joinedAt)
     {
-        peer.LateJoins ??= new LateJoins(since, new GroupSet(_settings.MaxBytes));
-        peer.LateJoins.Groups.Add(GroupCodec.Hash(group.Name));
-        peer.LateJoins.Version = Math.Max(peer.LateJoins.Version, group.WantedSince);
+        joins.Groups.Add(GroupCodec.Hash(group.Name));
+        joins.Version = Math.Max(joins.Version, group.WantedSince);
         if (!group.IsEmpty)
-            peer.LateJoins.JoinedAt.TryAdd(group.Name, joinedAt);
+            joins.JoinedAt.TryAdd(group.Name, joinedAt);
     }
 
     private void MarkSilent(GroupPeer peer)
@@ -270,6 +276,11 @@ internal sealed class InterestPublisher
         if (peer.InterestSender.IsInFlight || now < peer.PausedUntil)
             return false;
         peer.HeartbeatAt = now + GroupFleet.HeartbeatInterval;
+
+        // This question precedes the first list, and a slow answer does not repeat it. With that list, the worker begins to withhold the
+        // messages of other groups, and cannot tell all of those from the groups here.
+        if (peer is { KnowsGroups: not false, EarlierJoins: { IsQueryPending: false } earlier })
+            AskForWithheld(peer, earlier, earlier.Version, RequestTimeout);
         _fleet.Ask(peer, peer.InterestSender.Next(), RequestTimeout, reply => HandleReply(peer, reply));
         return true;
     }
@@ -333,7 +344,10 @@ internal sealed class InterestPublisher
 
             // Version 0.6 rejects the question as out of range. After any other failure it is repeated.
             late.IsQueryPending = false;
-            if ((reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version)
+            var isSettled = (reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version;
+            if (isSettled && ReferenceEquals(late, peer.EarlierJoins))
+                peer.EarlierJoins = null;
+            else if (isSettled)
                 peer.LateJoins = null;
             if (reply.Answer is not { } answer || GroupCodec.Read(answer.Payload) is not GroupContent.Gap gap)
                 return;

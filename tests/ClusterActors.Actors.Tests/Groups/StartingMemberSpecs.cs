@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Actors.Tests.Groups;
 
@@ -30,5 +31,33 @@ public sealed class StartingMemberSpecs
 
         Assert.Equal(3010, (await missing.ReadAsync()).CloseCode);
         Assert.Equal(("later", "later"), (await other.ReadTextAsync(), await established.ReadTextAsync()));
+    }
+
+    [RelayFact]
+    public async Task A_new_worker_that_sends_to_other_groups_closes_no_member()
+    {
+        await using var fleet = await RelayedFleet.StartAsync();
+        var member = await fleet.One.JoinAsync("tea");
+        var added = await fleet.AddAsync("w-3");
+        added.Relay.Latency = TimeSpan.FromMilliseconds(300);
+
+        // A sender remembers withheld messages by a part of the group's hash, which this group shares with the member's.
+        var other = Enumerable.Range(0, 1_000_000).Select(number => $"other-{number}")
+            .First(group => (ushort)GroupCodec.Hash(group) == (ushort)GroupCodec.Hash("tea"));
+        using var stop = new CancellationTokenSource();
+        var sending = Task.Run(async () =>
+        {
+            for (; !stop.IsCancellationRequested; await Task.Delay(10))
+                added.Host.SendToGroup(other, "");
+        });
+        await added.JoinAsync("coffee");
+        for (var roundTrip = 0; roundTrip < 4; roundTrip++)
+            await fleet.One.CountsAsync("coffee", found => found.Count == 1);
+        await stop.CancelAsync();
+        await sending;
+        added.Host.SendToGroup("tea", "hello");
+
+        Assert.Equal("hello", await member.ReadTextAsync());
+        Assert.Empty(fleet.One.Handler.Gaps);
     }
 }
