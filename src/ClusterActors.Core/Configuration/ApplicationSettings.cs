@@ -44,6 +44,7 @@ internal static class ApplicationSettings
                     "an instance of a fleet keeps its data and votes there",
                     "a directory that survives a deployment, or AddClusterActorsPostgreSql");
             journal.NeedsNoPort = true;
+            journal.HasSingleNode = !isFleet && !hasDatabase && !Has(written, "node");
             RefuseUnused(written, isFleet, journal);
             return SectionOf(defaults, "the defaults of AddClusterActors", reference).Under(written);
         });

@@ -35,6 +35,12 @@ internal static class DefaultNode
             PortOf(node) is { } port && (port >= MinPort || (port > 0 && used.Contains(port)) || node == MachineNames.IdOf(machine, port));
     }
 
+    /// <summary>Returns the id of an application's single instance. Joining a fleet has renamed its folder, and it must not start empty beside that.</summary>
+    public static string OfSingleInstance(NodeSettings settings) => !NodeFolder.Exists(settings.DataDirectory, settings.Node)
+        && NodeFolder.NodesWithData(settings.DataDirectory).FirstOrDefault(node => PortOf(node) == settings.ClustersPort) is { } former
+            ? former
+            : settings.Node;
+
     private static int? PortOf(string node) =>
         node.LastIndexOf('-') is >= 0 and var dash && ushort.TryParse(node.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? port

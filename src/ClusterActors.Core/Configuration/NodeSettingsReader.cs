@@ -75,7 +75,7 @@ internal static class NodeSettingsReader
         if (settings.RunsWorker)
             settings.Tokens.CheckForWorker(reader.Section("tokens"));
         var (node, doubtful) = settings.Node.Length > 0
-            ? (settings.Node, [])
+            ? (journal.HasSingleNode ? DefaultNode.OfSingleInstance(settings) : settings.Node, [])
             : DefaultNode.Of(settings, machineName, hasDefaultPort: !journal.Changed.Any(change => change.Key == "port"));
         return settings with
         {

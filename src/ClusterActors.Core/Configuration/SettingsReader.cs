@@ -211,6 +211,9 @@ internal sealed class SettingsJournal
     /// <summary>Whether a standalone node may be without a client port, because it is inside an application.</summary>
     public bool NeedsNoPort { get; set; }
 
+    /// <summary>Whether the id is the default of an application's single instance.</summary>
+    public bool HasSingleNode { get; set; }
+
     public ImmutableArray<ChangedSetting> Changed => _changed.ToImmutable();
 
     /// <summary>Variables that no substitution uses, each with its location.</summary>

@@ -84,6 +84,16 @@ public sealed class ApplicationStartSpecs : IDisposable
     }
 
     [Fact]
+    public void A_single_instance_returns_to_the_folder_that_it_had_in_a_fleet()
+    {
+        Directory.CreateDirectory(Path.Combine(Folder, "box-9292", "fleet"));
+        Directory.CreateDirectory(Path.Combine(Folder, "uploads-2027", "images"));
+        using var host = Build();
+
+        Assert.Equal("box-9292", host.Services.GetRequiredService<HostedNode>().Settings.Node);
+    }
+
+    [Fact]
     public async Task An_instance_of_a_fleet_starts_when_its_folder_is_released()
     {
         using var host = Build(JoinAbsentFleet);
