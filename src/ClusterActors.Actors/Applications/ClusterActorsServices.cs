@@ -31,6 +31,7 @@ public static class ClusterActorsServices
         services.TryAddSingleton(TimeProvider.System);
         services.TryAddSingleton<ApplicationNode>();
         services.TryAddSingleton<StartNode>(provider => provider.GetRequiredService<HostedNode>().StartOnUseAsync);
+        services.TryAddSingleton<StoreDelay>(provider => provider.GetRequiredService<HostedNode>().GetStoreDelay);
         HostedNode.Register(services);
         return services.AddClusterActorsServices();
     }

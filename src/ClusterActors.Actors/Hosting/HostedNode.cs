@@ -126,6 +126,20 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
         _ => Task.CompletedTask,
     };
 
+    /// <inheritdoc cref="StoreDelay"/>
+    public TimeSpan GetStoreDelay()
+    {
+        try
+        {
+            return _mode is HostMode.Application ? NodeContext.Of(System).Get<StoreRouter>().Delay : TimeSpan.Zero;
+        }
+        catch (Exception failure) when (failure is ConfigurationException or StartupException or ObjectDisposedException)
+        {
+            // The call gets this failure from the start of the node.
+            return TimeSpan.Zero;
+        }
+    }
+
     /// <summary>Waits until the other instances have the hub messages of a job, or of a web application that has not found them yet.</summary>
     /// <exception cref="TimeoutException">They have not confirmed them within <c>fleetStore.handOverTimeout</c>.</exception>
     public async Task ConfirmSentAsync()

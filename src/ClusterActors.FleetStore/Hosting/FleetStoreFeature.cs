@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
@@ -57,7 +58,9 @@ internal sealed class FleetStoreFeature : INodeFeature
         {
             HasDatabase = node.Settings.PostgreSql.IsOn,
             Lease = node.Settings.Authority.Lease,
+            Delay = DelayOf(node.Settings),
         });
+        node.Add<StoreDelay>(() => router.Delay);
         var failures = new RecentFailures(router.CountOf);
         HealthWatch.Of(node.System).Add("fleet store", () => failures.WhyUnable(router.Now));
         var store = new FleetStoreService(router);
@@ -74,6 +77,12 @@ internal sealed class FleetStoreFeature : INodeFeature
         else
             router.Actor = node.System.ActorOf(StoreRouterActor.Props(router), "fleet-store");
     }
+
+    // Otherwise a program that needs the store at its start would fail before that wait ends, and begin it again with each restart.
+    private static TimeSpan DelayOf(NodeSettings settings) =>
+        settings is { ClustersSwitch: true, PostgreSql.IsOn: false, ClustersServer.Count: <= 1 } && StoreWiring.MayBeSoleVoter(settings)
+            ? new PlannerRules(settings.Authority.Lease, settings.Backup.Copies).FoundingDelay + settings.Authority.Lease
+            : TimeSpan.Zero;
 
     private static void StartStore(NodeContext node)
     {
@@ -99,6 +108,8 @@ internal sealed class FleetStoreFeature : INodeFeature
         var (system, settings, router) = (node.System, node.Settings, node.Get<StoreRouter>());
         var (readiness, gate, loop) = (Readiness.Of(system), node.Get<LeadershipGate>(), node.Get<StoreLoopDispatcher>());
         var stores = StoreWiring.OptionsOf(node);
+        if (!stores.Rules.IsSoleVoter)
+            router.Delay = TimeSpan.Zero;
         var links = system.ActorOf(
             SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>(), BootClock.Instance), "store-links");
         loop.Attach(node.Loops);

@@ -32,6 +32,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     private int _calls;
     private long _bytes;
     private long _startEndsAt;
+    private long _delay;
 
     public PartitionStores Partitions => partitions;
 
@@ -56,6 +57,13 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     {
         get => TimeSpan.FromTicks(Volatile.Read(ref _startEndsAt));
         set => Volatile.Write(ref _startEndsAt, value.Ticks);
+    }
+
+    /// <summary>The <see cref="StoreDelay"/>. It is zero once the leader has sent a table.</summary>
+    public TimeSpan Delay
+    {
+        get => TimeSpan.FromTicks(Volatile.Read(ref _delay));
+        set => Volatile.Write(ref _delay, value.Ticks);
     }
 
     /// <summary>The calls that are admitted and not complete.</summary>
@@ -84,8 +92,8 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
     /// <summary>Names the database whose outages <see cref="OutageFor"/> reports.</summary>
     public void Follow(IDatabaseStore database) => _database = database;
 
-    /// <summary>Starts a call. It completes exactly once, possibly before this returns.</summary>
-    public void Submit(StoreCall call)
+    /// <summary>Starts a call. It completes exactly once, possibly before this returns. <paramref name="delay"/> extends its timeout.</summary>
+    public void Submit(StoreCall call, TimeSpan delay = default)
     {
         call.Admitted = call.Bytes;
         var (calls, bytes) = (Interlocked.Increment(ref _calls), Interlocked.Add(ref _bytes, call.Bytes));
@@ -99,7 +107,7 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         }
 
         // A reply from the actor would need a free thread, and callers that block may have taken all.
-        call.Deadline = Now + timeout;
+        call.Deadline = Now + delay + timeout;
         if (OutageFor(call) is { } outage)
             Fail(call, StoreStatus.Unavailable, outage);
         else
@@ -132,10 +140,11 @@ internal sealed class StoreRouter(PartitionStores partitions, TimeSpan timeout, 
         if (StartNode?.Invoke() is { IsCompletedSuccessfully: false } starting)
             await starting.WaitAsync(cancellation).ConfigureAwait(false);
         var limit = StartEndsAt - Now is var left && left > timeout ? left : timeout;
-        _stalled.Add(call, limit + StallMargin);
+        var delay = Delay;
+        _stalled.Add(call, delay + limit + StallMargin);
         try
         {
-            Submit(call);
+            Submit(call, delay);
             return await call.Response.WaitAsync(cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException)

@@ -382,6 +382,8 @@ internal sealed class StoreRouterActor : PartActor
     {
         var isNew = !ReferenceEquals(placed.Table, _placed.Table);
         _placed = placed;
+        if (placed.Problem is null)
+            _router.Delay = TimeSpan.Zero;
         if (isNew && placed.Table.Store is not null)
         {
             _named = [.. placed.Table.Rows.SelectMany(row => row.Holders.Append(row.Primary)).OfType<string>()];

@@ -63,11 +63,14 @@ internal static class StoreWiring
     /// <summary>Whether a node is the only voter, and other machines can join it. With an empty disk, it cannot tell that its fleet is new.</summary>
     public static bool IsSoleVoter(NodeContext node)
     {
-        var (settings, gateway) = (node.Settings, node.Get<GatewaySettings>());
-        return settings is { RunsManager: true, RunsWorker: true, ClustersPort: > 0, IsAdvertisedButLoopbackOnly: false }
-            && !NodeSettings.IsLoopback(settings.ClustersHost)
-            && VoterNames.Of(gateway, SelfAddress.Of(gateway)) is { Voters.Length: 1, Rank: 0 };
+        var gateway = node.Get<GatewaySettings>();
+        return MayBeSoleVoter(node.Settings) && VoterNames.Of(gateway, SelfAddress.Of(gateway)) is { Voters.Length: 1, Rank: 0 };
     }
+
+    /// <summary>The part of <see cref="IsSoleVoter"/> that is known before the node starts.</summary>
+    public static bool MayBeSoleVoter(NodeSettings settings) =>
+        settings is { RunsManager: true, RunsWorker: true, ClustersPort: > 0, IsAdvertisedButLoopbackOnly: false }
+        && !NodeSettings.IsLoopback(settings.ClustersHost);
 
     private static Reply ReplyTo(PeerLinkCommands.Refuse refuse) =>
         Reply.Failed(refuse.Code, refuse.Msg, refuse.Workers is { } workers ? [new Parameter(Workers, string.Join(',', workers))] : []);

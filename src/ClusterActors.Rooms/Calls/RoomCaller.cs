@@ -66,6 +66,12 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     /// <summary>Reaches the rooms that are not live here. Calls wait until it is set.</summary>
     public IRoomRouter? Router { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
+    /// <summary>How long the store may still delay the first calls; <see langword="null"/> without a node.</summary>
+    public StoreDelay? StoreDelay { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>How long a call that begins now may take.</summary>
+    public TimeSpan CallTimeout => _options.CurrentCallTimeout + (StoreDelay?.Invoke() ?? TimeSpan.Zero);
+
     /// <summary>Why this node will never be able to use rooms; <see langword="null"/> if it can, or has not started yet.</summary>
     public string? WhyUnavailable => _isStopped ? "This node has stopped." : (Router as RefusingRouter)?.Reason;
 
@@ -113,7 +119,7 @@ internal sealed class RoomCaller : IRoomReplyTarget, IDisposable
     }
 
     /// <summary>Returns the deadline of work that begins at a time, both in Unix milliseconds.</summary>
-    public long DeadlineAfter(long start) => start + (long)_options.CurrentCallTimeout.TotalMilliseconds;
+    public long DeadlineAfter(long start) => start + (long)CallTimeout.TotalMilliseconds;
 
     /// <summary>Sends one attempt to its room.</summary>
     public void Send(RoomRequest request)

@@ -27,7 +27,7 @@ internal sealed class RoomContext
         if (string.Join(' ', options.Problems()) is { Length: > 0 } problems)
             throw new InvalidOperationException(problems);
         Types = new RoomTypes(options, classes, services.GetService<RoomCatalog>() ?? new RoomCatalog(options, [.. classes]));
-        Caller = new RoomCaller(Types, options, Clock, _startNode);
+        Caller = new RoomCaller(Types, options, Clock, _startNode) { StoreDelay = services.GetService<StoreDelay>() };
         Records = new SharedRecordReads(this);
     }
 

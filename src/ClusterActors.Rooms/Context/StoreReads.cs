@@ -29,7 +29,7 @@ internal static class StoreReads
         RoomContext context, string type, string purpose, Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         await context.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
-        using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout, cancellation);
+        using var timeout = context.Clock.NewTimeout(context.Caller.CallTimeout, cancellation);
         var problem = "The store did not reply.";
         for (var failures = 0; !timeout.IsCancellationRequested; failures++)
         {

@@ -64,7 +64,7 @@ internal sealed class RoomsFeature : INodeFeature
     public void Start(StartStage stage, NodeContext node)
     {
         if (stage == StartStage.Prepare)
-            Find(node);
+            Find(node)?.Caller.StoreDelay = node.Get<StoreDelay>();
         if (stage != StartStage.Services)
             return;
         var membership = node.Find<FleetMembership>();

@@ -1,6 +1,10 @@
 using System.Net;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Actors.Tests.Membership;
 using ClusterActors.Gateway;
+using ClusterActors.Rooms;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace ClusterActors.Actors.Tests.FleetStore;
 
@@ -32,5 +36,33 @@ public sealed class SoleVoterSpecs
                 async () => (reply = Uri.UnescapeDataString(await client.AskTextAsync("op=put&key=a&value=1"))).Contains(expected, StringComparison.Ordinal),
                 () => reply);
         }
+    }
+
+    [Theory]
+    [InlineData("a room before the start")]
+    [InlineData("the store before the start")]
+    [InlineData("the store after the start")]
+    public async Task The_first_call_of_an_application_outlasts_that_wait(string call)
+    {
+        using var files = new TemporaryFiles();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddRoom<FleetActorsSpecs.Counter>().Configure<RoomOptions>(options => options.CallTimeout = TimeSpan.FromSeconds(10));
+        builder.Services.AddClusterActors(options =>
+        {
+            (options.ClusterPort, options.DataDirectory) = (FreePort.Next(), Path.Combine(files.Root, "data"));
+            options.Managers.Add($"{Dns.GetHostName()}:{options.ClusterPort}");
+            options.Set("host", Dns.GetHostName()).Set("akkaPort", $"{FreePort.Next()}").Set("authority.lease", "2s").Set("fleetStore.timeout", "4s");
+            options.Set("security.secretFile", files.Write("secret", Guid.NewGuid().ToString("N")));
+        });
+        var host = builder.Build();
+        await using var disposable = (IAsyncDisposable)host;
+
+        if (call == "the store after the start")
+            await host.StartAsync();
+        if (call == "a room before the start")
+            Assert.Equal(0, await host.Services.GetRequiredService<IRooms>().Get<FleetActorsSpecs.Counter>("1").CallAsync(new FleetActorsSpecs.Count()));
+        else
+            Assert.Equal(1, await host.Services.GetRequiredService<IFleetStore>().AddAsync("visits", 1));
+        await host.StopAsync();
     }
 }
