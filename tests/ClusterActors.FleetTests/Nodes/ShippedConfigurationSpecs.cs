@@ -11,7 +11,8 @@ public sealed class ShippedConfigurationSpecs(ShippedConfigurationSpecs.Fixture 
     public async Task Every_shipped_configuration_starts_a_node(string file)
     {
         await using var node = NodeProcess.Start(
-            "run", "--config", $"hocon/{file}", "--set", "port=[0]", "--set", "clustersPort=0", "--set", $"clustersServer=[\"127.0.0.1:{fleet.Manager.ClusterPort}\"]");
+            "run", "--config", $"hocon/{file}", "--set", "port=[0]", "--set", "clustersPort=0", "--set", "worker.handler=echo",
+            "--set", $"clustersServer=[\"127.0.0.1:{fleet.Manager.ClusterPort}\"]");
 
         await NodeProcess.ReadyAsync(node);
         node.Send(Signal.Terminate);

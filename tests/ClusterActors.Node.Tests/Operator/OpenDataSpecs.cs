@@ -8,7 +8,7 @@ public sealed class OpenDataSpecs : IDisposable
     private readonly TemporaryFiles _files = new();
 
     public static TheoryData<string> ShippedFiles =>
-        [.. Directory.GetFiles(Repository.PathOf("hocon"), "*.hocon").Select(file => Path.GetFileName(file)).Where(name => name != "docker.hocon")];
+        [.. Directory.GetFiles(Repository.PathOf("hocon"), "*.hocon").Select(file => Path.GetFileName(file)).Except(["docker.hocon", "worker.hocon"])];
 
     public void Dispose() => _files.Dispose();
 
@@ -67,6 +67,16 @@ public sealed class OpenDataSpecs : IDisposable
 
         Assert.Equal(0, await console.RunAsync("check-config", Repository.PathOf($"hocon/{name}")));
         Assert.DoesNotMatch("openData|read, change and delete", console.Output);
+    }
+
+    [Fact]
+    public async Task The_shipped_worker_is_refused_until_its_user_chooses_a_handler_or_tokens()
+    {
+        var (console, file) = (new CapturedConsole(), Repository.PathOf("hocon/worker.hocon"));
+
+        Assert.Equal(2, await console.RunAsync("check-config", file));
+        Assert.Contains("tokens.keys", console.Errors, StringComparison.Ordinal);
+        Assert.Equal(0, await new CapturedConsole().RunAsync("check-config", file, "--set", "worker.handler=echo"));
     }
 
     [Theory]
