@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.Kestrel;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
@@ -55,12 +57,33 @@ public class ConnectFailureSpecs
                     "id" => Clients.Clients([Context.ConnectionId]).SendAsync(step),
                     "caller" => Clients.Caller.SendAsync(step),
                     "abort" => Task.Run(Context.Abort),
+                    "filter" => Task.CompletedTask,
+                    "unawaited" => SendAndAbortAsync(step),
                     "disconnect" => Task.WhenAll(
                         users.DisconnectAsync(Context.UserIdentifier!, "Expired."), Task.Delay(Timeout.Infinite, Context.ConnectionAborted)),
                     "refuse" => throw new HubException("Expired."),
                     _ => throw new FormatException(),
                 });
             }
+        }
+
+        private async Task SendAndAbortAsync(string target)
+        {
+            await Eventually.HoldsAsync(() => IHubSession.Find(Context.Features) is KestrelSession { MustDivert: false }, "the broadcast is held");
+            var sending = Clients.Caller.SendAsync(target);
+            Context.Abort();
+            await sending;
+        }
+    }
+
+    /// <summary>Aborts a connection after its steps, if its query asks for that.</summary>
+    private sealed class AbortingFilter : IHubFilter
+    {
+        public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
+        {
+            await next(context);
+            if (context.Context.GetHttpContext()!.Request.Query["steps"].ToString().EndsWith(",filter", StringComparison.Ordinal))
+                context.Context.Abort();
         }
     }
 
@@ -117,13 +140,16 @@ public class ConnectFailureSpecs
     [InlineData("user,all,user,caller,refuse", "user,user,caller")]
     [InlineData("all,caller,all,fail", "caller")]
     [InlineData("all,caller,abort", "caller")]
+    [InlineData("all,unawaited", "unawaited")]
+    [InlineData("all,caller,filter", "caller")]
     [InlineData("all,user,caller,abort", "user,caller")]
     public async Task On_Kestrel_a_rejection_drops_only_held_broadcasts_and_no_message_overtakes_another(string steps, string expected)
     {
         using var begin = new SemaphoreSlim(0);
         await using var app = await new Deployment<ScriptedHub>(Hosting.Kestrel)
         {
-            Before = services => services.AddSingleton(begin).AddSingleton<IUserIdProvider>(new OneUser()),
+            Before = services => services.AddSingleton(begin).AddSingleton<IUserIdProvider>(new OneUser())
+                .Configure<HubOptions>(options => options.AddFilter(new AbortingFilter())),
         }.StartAsync();
         List<string?> received = [];
 

@@ -29,7 +29,7 @@ internal sealed class ConnectFailures : IHubFilter
         try
         {
             session?.Attach(context.Hub);
-            await next(context).ConfigureAwait(false);
+            await next(session?.ForFilters(context) ?? context).ConfigureAwait(false);
             session?.Accept();
         }
         catch (Exception failure)
@@ -55,7 +55,7 @@ internal sealed class ConnectFailures : IHubFilter
         HasFailed(invocationContext.Context) ? throw new HubException("The hub has not accepted the connection.") : next(invocationContext);
 
     public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
-        HasFailed(context.Context) ? Task.CompletedTask : next(context, exception);
+        HasFailed(context.Context) ? Task.CompletedTask : next(IHubSession.Find(context.Context.Features)?.ForFilters(context) ?? context, exception);
 
     // Any other exception may be an outage, because each driver has its own types.
     private static bool IsDeliberate(Exception failure) =>

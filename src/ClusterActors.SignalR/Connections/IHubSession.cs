@@ -42,6 +42,9 @@ internal interface IHubSession : IUserOfClient
     {
     }
 
+    /// <summary>Returns the context for the application's filters at a connect or a disconnect.</summary>
+    HubLifetimeContext ForFilters(HubLifetimeContext context) => context;
+
     /// <summary>Notes that the hub's <see cref="Hub.OnConnectedAsync"/> has succeeded.</summary>
     void Accept()
     {

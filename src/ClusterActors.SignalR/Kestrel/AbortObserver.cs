@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.Kestrel;
 
-/// <summary>Stands in for a hub's context while a message for its client is held. SignalR writes nothing after an abort, and reports it too late.</summary>
+/// <summary>Stands in for a context while a message for its client can be held. SignalR writes nothing after an abort, and reports it too late.</summary>
 /// <param name="inner">SignalR's context, to which this one is equal.</param>
 /// <param name="beforeAbort">Writes the held messages.</param>
 internal sealed class AbortObserver(HubCallerContext inner, Action beforeAbort) : HubCallerContext

@@ -23,6 +23,7 @@ internal sealed class KestrelSession : HostedClient, IHubSession
     private readonly int _port;
     private readonly bool _isEncrypted;
     private volatile EarlyMessages? _early;
+    private AbortObserver? _contextOfFilters;
     private int _hasLeft;
 
     private KestrelSession(FleetHub hub, HubConnectionContext connection, HostedClients clients, string id)
@@ -76,13 +77,23 @@ internal sealed class KestrelSession : HostedClient, IHubSession
         // The caller may change the arguments once this method has returned.
         var serialized = new SerializedHubMessage(message);
         var bytes = new ExchangeMessage(HubEncoder.KindOf(connection.Protocol.TransferFormat), serialized.GetSerializedMessage(connection.Protocol));
+
+        // A hub can abort its connection without awaiting this message, so it must be held by then.
+        if (!MustDivert)
+            return HoldOrWriteAsync();
         var write = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Divert(() => write.SetResult(
-            _early?.TryHold(bytes, isBroadcast: false) == true ? Task.CompletedTask : connection.WriteAsync(serialized, cancellation).AsTask()));
+        Divert(() => write.SetResult(HoldOrWriteAsync()));
         return write.Task.Unwrap();
+
+        Task HoldOrWriteAsync() =>
+            _early?.TryHold(bytes, isBroadcast: false) == true ? Task.CompletedTask : connection.WriteAsync(serialized, cancellation).AsTask();
     }
 
     public void Attach(Hub hub) => _early?.Attach(hub);
+
+    // A filter's context cannot be replaced later. The disconnect has the same one, because a filter may look for the one that it has stored.
+    public HubLifetimeContext ForFilters(HubLifetimeContext context) =>
+        new(_contextOfFilters ??= new(context.Context, () => _early?.Reject()), context.ServiceProvider, context.Hub);
 
     public void Accept()
     {
