@@ -43,15 +43,14 @@ internal static class HubPolicies
         var provider = services.GetRequiredService<IAuthorizationPolicyProvider>();
 
         // Any policy on an endpoint turns the fallback policy off, so it is added here.
-        var hasPolicy = metadata.Any(item => item is IAuthorizeData or AuthorizationPolicy);
-        if (!hasPolicy && await provider.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback)
+        var hasInlinePolicy = metadata.Any(item => item is AuthorizationPolicy);
+        if (!hasInlinePolicy && !metadata.Any(item => item is IAuthorizeData) && await provider.GetFallbackPolicyAsync().ConfigureAwait(false) is { } fallback)
             metadata.Add(fallback);
 
-        // Each further scheme admits more users, so those of the default policy count only if the endpoint names none.
+        // Each further scheme admits more users, so those of the default policy count only if the endpoint names none, and never beside an inline policy.
         var login = await provider.GetDefaultPolicyAsync().ConfigureAwait(false);
-        if (login.AuthenticationSchemes.Count > 0 && await SchemesOfAsync(metadata, provider).ConfigureAwait(false) is [_, ..] own)
-            login = new AuthorizationPolicy(login.Requirements, own);
-        metadata.Add(login);
+        var own = login.AuthenticationSchemes.Count == 0 ? [] : await SchemesOfAsync(metadata, provider).ConfigureAwait(false);
+        metadata.Add(hasInlinePolicy || own.Count > 0 ? new AuthorizationPolicy(login.Requirements, own) : login);
 
         // Beside a policy, this attribute demands nothing. It makes routing fail if the application lacks the authorization middleware.
         metadata.Add(new AuthorizeAttribute());

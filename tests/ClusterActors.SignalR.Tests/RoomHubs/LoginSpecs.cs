@@ -26,6 +26,7 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     [Theory]
     [InlineData("/boss?user=ann", HttpStatusCode.Forbidden, "/boss?user=boss", "boss")]
     [InlineData("/agents?user=ann", HttpStatusCode.Unauthorized, "/agents?agent=max", "max")]
+    [InlineData("/inline?agent=max", HttpStatusCode.Unauthorized, "/inline?user=ann", "ann")]
     [InlineData("/all/members?", HttpStatusCode.Unauthorized, "/all/members?agent=max", "max")]
     public async Task A_room_hub_refuses_whom_any_hub_with_the_same_lines_refuses(string refused, HttpStatusCode status, string admitted, string caller)
     {

@@ -40,6 +40,8 @@ public sealed class Office() : RoomHubSite(AddServices, Map)
 
     public sealed class MemberHub : RoomHub;
 
+    public sealed class InlineHub : RoomHub;
+
     /// <summary>Names its caller as the manual does. Its query can ask for a call while it connects.</summary>
     public sealed class OwnHub(IRooms rooms) : Hub
     {
@@ -98,6 +100,7 @@ public sealed class Office() : RoomHubSite(AddServices, Map)
     {
         app.MapRoomHub("/boss", offer => Notes(offer).Call<Write>());
         app.MapRoomHub<AgentHub>("/agents", offer => Notes(offer).Call<Write>(policy: "agent-login")).RequireAuthorization("agent-login");
+        app.MapRoomHub<InlineHub>("/inline", offer => Notes(offer).Call<Write>()).RequireAuthorization(policy => policy.RequireAuthenticatedUser());
         app.MapGroup("/all").RequireAuthorization()
             .MapRoomHub<MemberHub>("/members", offer => Notes(offer).Call<Write>().View(policy: "member").History<string>(policy: "member"));
         app.MapHub<OwnHub>("/own").RequireAuthorization().AllowAnonymous();
