@@ -1,8 +1,10 @@
+using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.RoomHubs;
+using Microsoft.AspNetCore.Authorization;
 
 namespace ClusterActors.RoomHubs;
 
@@ -61,7 +63,7 @@ public sealed class RoomOffer
         if (handler is null)
             throw Mistake(subject, "The room has no public method Handle that takes this call and returns its reply.");
         Check(subject, isOffered: _room.Calls.ContainsKey(name), policy);
-        if (UnreadableInputs.Describe(typeof(TInput), Json.Input.Options) is { } problem)
+        if ((UnreadableInputs.Describe(typeof(TInput), Json.Input.Options) ?? DescribeIgnoredRule(create.Method, typeof(TInput))) is { } problem)
             throw Mistake(subject, problem);
 
         var input = AnnotatedType.Of(typeof(TInput), mayBeNull: false);
@@ -103,6 +105,17 @@ public sealed class RoomOffer
             AnnotatedType.Of(typeof(TEntry), mayBeNull: true) with { IsNullable = false },
             (room, after, cancellation) => WriteAsync(room.WatchHistoryChangesAsync<TEntry>(after, cancellation), cancellation));
         return this;
+    }
+
+    /// <summary>Finds an attribute that a minimal API would enforce on such a function, and that an offer would ignore.</summary>
+    private static string? DescribeIgnoredRule(MethodInfo create, Type input)
+    {
+        MemberInfo[] members = [create, input];
+        if (Array.Find(members, each => each.GetCustomAttributes(inherit: true).Any(rule => rule is IAuthorizeData or IAuthorizationRequirementData)) is { } at)
+            return $"[Authorize] or a similar attribute on {(at == input ? input.Name : "its function")} would protect nothing. Pass policy: \"name\" instead.";
+        return Array.Find(create.GetParameters(), each => each.IsDefined(typeof(ValidationAttribute), inherit: false)) is { } parameter
+            ? $"A validation attribute on the parameter {parameter.Name} of its function would check nothing. Move it to a member of the input or the call."
+            : null;
     }
 
     private static async Task<object?> SendAsync(IRoomRef room, object call, string key)

@@ -1,8 +1,10 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json.Serialization;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -15,6 +17,9 @@ public sealed class RoomOfferSpecs
     public record Ping : IRoomCall;
 
     public sealed record Reset : Ping;
+
+    [Authorize("staff")]
+    public sealed record Gift(string Name);
 
     [Room("ping")]
     public sealed class PingRoom : Room<bool>
@@ -34,6 +39,12 @@ public sealed class RoomOfferSpecs
         ["Cannot offer the call Put of the room CartRoom. There is no policy \"stuff\"."] = offer => Cart(offer).Call<Bank.Put>(policy: "stuff"),
         ["Cannot offer the call Put of the room CartRoom. IDisposable cannot be read"] =
             offer => Cart(offer).Call((IDisposable _, PageCaller _) => new Bank.Put("", false)),
+        ["Cannot offer the call Put of the room CartRoom. [Authorize] or a similar attribute on its function"] =
+            offer => Cart(offer).Call([Authorize("staff")] (string name, PageCaller _) => new Bank.Put(name, false)),
+        ["Cannot offer the call Put of the room CartRoom. [Authorize] or a similar attribute on Gift"] =
+            offer => Cart(offer).Call((Gift gift, PageCaller _) => new Bank.Put(gift.Name, false)),
+        ["Cannot offer the call Put of the room CartRoom. A validation attribute on the parameter name"] =
+            offer => Cart(offer).Call(([MaxLength(9)] string name, PageCaller _) => new Bank.Put(name, false)),
         ["Cannot offer the call Ping of the room PingRoom. Its [JsonDerivedType]"] = offer => offer.Room<PingRoom>(RoomIds.Any).Call<Ping>(),
         ["Cannot offer the view of the room CartRoom. The room has none."] = offer => Cart(offer).View(),
         ["Cannot offer the history of the room CartRoom. It is offered already."] = offer => Cart(offer).History<int>().History<string>(),
