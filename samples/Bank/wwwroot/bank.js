@@ -136,5 +136,7 @@ if (me) {
   showTable();
   const payment = JSON.parse(sessionStorage.getItem(paymentKey));
   if (payment) pay(payment);
-  await startWithRetry(hub);
+
+  // This fails only if the login is not valid, as after a restart with new data. The status then asks for a new one.
+  await startWithRetry(hub).catch(() => { document.querySelector("main").hidden = true; });
 }

@@ -41,6 +41,9 @@ public sealed class AuctionSpecs
         await PressAsync(ann, 10);
         await PressAsync(bo, 20);
         await ListsAsync(ann, "Bo 20, Ann 10");
+
+        // The second click of a double click would bid 30.
+        await ann.ClickAsync("#raises button", count: 2);
         var holder = await HolderAsync(ann);
 
         // This bid races with the kill. It is saved before it, with or without a reply, or after the failover.

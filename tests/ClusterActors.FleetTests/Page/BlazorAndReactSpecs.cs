@@ -64,7 +64,8 @@ public sealed class BlazorAndReactSpecs : IAsyncLifetime, IDisposable
         await ThreeMachines.HoldsAcrossLoadsAsync(
             page, "(form => (form.elements.name.value = 'ann', setTimeout(() => form.submit()), true))(document.forms[0])");
         await ThreeMachines.HoldsAcrossLoadsAsync(page, "document.querySelector('#state')?.textContent === 'live'");
-        await page.RunAsync("document.querySelector('button').click()");
+        await page.ClickAsync("button", count: 2);
+        await page.ClickAsync("button");
 
         await page.HoldsAsync("document.querySelector('#stock').textContent === '98' && document.querySelectorAll('li').length >= 2");
         Assert.Equal("bo bought one,ann bought one", await page.RunAsync("[...document.querySelectorAll('li')].map(line => line.textContent)"));
