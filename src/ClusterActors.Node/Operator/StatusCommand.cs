@@ -71,7 +71,7 @@ internal static class StatusCommand
         return new Rows(parts);
     }
 
-    private static IRenderable Verdict(FleetHealth health)
+    private static Text Verdict(FleetHealth health)
     {
         if (health.Level == Severity.Info)
             return PlainText.Show("All is well", new Style(Color.Green));

@@ -116,7 +116,7 @@ public sealed record PushResult(
 public sealed record Presence(
     [Description("The number of connections.")] int Count,
     [Description("The distinct user names, at most 1,000 per worker.")] IReadOnlyList<string> Users,
-    [Description("The connections, at most 1,000 per worker. Workers of version 0.6 list none.")] IReadOnlyList<OnlineConnection> Connections,
+    [Description("The connections, at most 1,000 per worker.")] IReadOnlyList<OnlineConnection> Connections,
     [Description("Workers that may hold more connections and did not reply.")] IReadOnlyList<string> Unanswered)
 {
     /// <summary>Whether there is at least one connection.</summary>

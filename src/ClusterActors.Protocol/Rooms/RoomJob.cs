@@ -8,8 +8,8 @@ internal sealed record RoomJob(
     [Description("How many attempts have thrown.")] int Failures,
     [Description("When it is tried again, as Unix time in milliseconds.")] long? RetryAt = null,
     [Description("Why the last of those has thrown.")] string? Problem = null,
-    [Description(JobsRequest.States + "; missing from version 0.9.")] string? State = null,
-    [Description("Identifies it in its room; missing from version 0.9.")] string? Key = null);
+    [Description(JobsRequest.States + ".")] string? State = null,
+    [Description("Identifies it in its room.")] string? Key = null);
 
 /// <summary>The end of a room's history.</summary>
 internal sealed record RoomHistory(
@@ -26,7 +26,7 @@ internal sealed record RoomSchedule(
     [Description("Whether the last run that has ended was given up.")] bool HasFailed,
     [Description("When the next run is due, as Unix time in milliseconds; missing while it is paused, or if the store cannot be read.")] long? Next = null,
     [Description("When the last run was due.")] long? Last = null,
-    [Description("waiting, running, overrunning, paused or unregistered; missing from version 0.9.")] string? State = null,
+    [Description("waiting, running, overrunning, paused or unregistered.")] string? State = null,
     [Description("Whether an operator has paused it. A last run may still be running.")] bool IsPaused = false,
     [Description("For how many milliseconds its next run has been due, or a run has lasted too long; missing if it is on time.")] long? LateMs = null,
     [Description("When the run in progress has begun.")] long? RunningSince = null,

@@ -108,5 +108,5 @@ public sealed class BankSampleSpecs
         $"(form => ({string.Concat(values.Select((value, index) => $"form[{index}].value = '{value}', "))}form.requestSubmit()))(document.forms.{form})");
 
     private static Task ShowsAsync(BrowserTab page, string id, string text) =>
-        ThreeMachines.HoldsAcrossLoadsAsync(page, $"document.querySelector('#{id}').textContent === '{text}'");
+        page.HoldsAcrossLoadsAsync($"document.querySelector('#{id}').textContent === '{text}'");
 }

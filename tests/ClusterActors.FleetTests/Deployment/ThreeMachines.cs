@@ -53,21 +53,6 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         return All.Single(machine => id.StartsWith(NodeOf(machine), StringComparison.Ordinal));
     }
 
-    /// <summary>Waits for a script to be true. A script fails if its page is replaced meanwhile.</summary>
-    public static Task HoldsAcrossLoadsAsync(BrowserTab tab, string script) => Eventually.HoldsAsync(
-        async () =>
-        {
-            try
-            {
-                return await tab.RunAsync(script) == "true";
-            }
-            catch (InvalidOperationException)
-            {
-                return false;
-            }
-        },
-        () => script);
-
     public async Task StartAsync()
     {
         await Published.Value;
@@ -117,9 +102,9 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         var home = await browser.OpenAsync(Site);
 
         // HAProxy may not have seen the first instance come up yet.
-        await HoldsAcrossLoadsAsync(home, "document.forms.length > 0 || (document.readyState === 'complete' && location.reload())");
+        await home.HoldsAcrossLoadsAsync("document.forms.length > 0 || (document.readyState === 'complete' && location.reload())");
         await home.RunAsync($"(form => (form.elements.name.value = 'ann', form.password.value = '{AdminPassword}', form.submit()))(document.forms[0])");
-        await HoldsAcrossLoadsAsync(home, "document.querySelector('#user')?.textContent === 'ann' && document.readyState === 'complete'");
+        await home.HoldsAcrossLoadsAsync("document.querySelector('#user')?.textContent === 'ann' && document.readyState === 'complete'");
         return home;
     }
 

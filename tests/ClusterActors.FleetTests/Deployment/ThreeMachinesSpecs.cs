@@ -42,7 +42,7 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
                 await machines.StartAsync(machine);
 
                 // The circuit may or may not have been on this instance.
-                await ThreeMachines.HoldsAcrossLoadsAsync(blazor, "(window.isStale = true, location.reload(), true)");
+                await blazor.HoldsAcrossLoadsAsync("(window.isStale = true, location.reload(), true)");
                 await UseAsync(home, blazor, $"restart of {machine}");
             }
         }
@@ -71,7 +71,7 @@ public sealed class ThreeMachinesSpecs(ITestOutputHelper output)
         }
 
         // Blazor reloads a page whose circuit is lost.
-        await ThreeMachines.HoldsAcrossLoadsAsync(blazor, "!window.isStale && document.querySelector('#buy')?.disabled === false");
+        await blazor.HoldsAcrossLoadsAsync("!window.isStale && document.querySelector('#buy')?.disabled === false");
         await blazor.RunAsync("document.querySelector('#buy').click()");
         _stock--;
         await blazor.HoldsAsync($"document.querySelector('#result').textContent === 'Thank you. {_stock} left.'");

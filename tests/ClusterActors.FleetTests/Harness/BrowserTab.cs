@@ -71,8 +71,23 @@ public sealed class BrowserTab : IDisposable
     public async Task ReloadAsync()
     {
         await RunAsync("(window.isReplaced = true, setTimeout(() => location.reload()))");
-        await Deployment.ThreeMachines.HoldsAcrossLoadsAsync(this, "!window.isReplaced && document.readyState === 'complete'");
+        await HoldsAcrossLoadsAsync("!window.isReplaced && document.readyState === 'complete'");
     }
+
+    /// <summary>Waits for a script to be true. A script fails if its page is replaced meanwhile.</summary>
+    public Task HoldsAcrossLoadsAsync(string script) => Eventually.HoldsAsync(
+        async () =>
+        {
+            try
+            {
+                return await RunAsync(script) == "true";
+            }
+            catch (InvalidOperationException)
+            {
+                return false;
+            }
+        },
+        () => script);
 
     /// <summary>Waits until a line of JavaScript is true.</summary>
     public Task HoldsAsync(string script) => Eventually.HoldsAsync(async () => await RunAsync(script) == "true", () => script);

@@ -61,9 +61,9 @@ public sealed class BlazorAndReactSpecs : IAsyncLifetime, IDisposable
 
         using var page = await browser.OpenAsync($"{_shop}/react/index.html");
         await page.HoldsAsync("(link => link !== null && (setTimeout(() => link.click()), true))(document.querySelector('a'))");
-        await ThreeMachines.HoldsAcrossLoadsAsync(
-            page, "(form => (form.elements.name.value = 'ann', setTimeout(() => form.submit()), true))(document.forms[0])");
-        await ThreeMachines.HoldsAcrossLoadsAsync(page, "document.querySelector('#state')?.textContent === 'live'");
+        await page.HoldsAcrossLoadsAsync(
+            "(form => (form.elements.name.value = 'ann', setTimeout(() => form.submit()), true))(document.forms[0])");
+        await page.HoldsAcrossLoadsAsync("document.querySelector('#state')?.textContent === 'live'");
         await page.ClickAsync("button", count: 2);
         await page.ClickAsync("button");
 

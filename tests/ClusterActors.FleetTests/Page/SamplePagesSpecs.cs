@@ -101,7 +101,7 @@ public sealed class SamplePagesSpecs : IDisposable
         await page.RunAsync("setTimeout(() => location.assign('/fleet/'))");
         await ShowsAsync(page, "#hint", "You are signed in as a customer. The dashboard needs the password.");
         await SignInToShopAsync(page, "ann", "admin");
-        await ThreeMachines.HoldsAcrossLoadsAsync(page, "location.pathname === '/fleet/' && document.querySelector('.summary') !== null");
+        await page.HoldsAcrossLoadsAsync("location.pathname === '/fleet/' && document.querySelector('.summary') !== null");
 
         using var home = await browser.OpenAsync(Address);
         Assert.Contains("Dashboard", await home.RunAsync("document.body.innerText"), StringComparison.Ordinal);
@@ -109,7 +109,7 @@ public sealed class SamplePagesSpecs : IDisposable
         await other.ClickAsync("#sign-out button");
         await ShowsAsync(other, "h1", "Sign in");
         await other.RunAsync("(window.isOld = true, setTimeout(() => location.assign('/')))");
-        await ThreeMachines.HoldsAcrossLoadsAsync(other, "!window.isOld && location.pathname === '/Login'");
+        await other.HoldsAcrossLoadsAsync("!window.isOld && location.pathname === '/Login'");
 
         shop.Send(Signal.Kill);
         await shop.EndAsync();
@@ -177,7 +177,7 @@ public sealed class SamplePagesSpecs : IDisposable
         $"(form => (form.elements.name.value = '{name}', form.password.value = '{password}', setTimeout(() => form.submit())))(document.forms[0])");
 
     private static Task ShowsAsync(BrowserTab page, string selector, string text) =>
-        ThreeMachines.HoldsAcrossLoadsAsync(page, $"document.readyState === 'complete' && document.querySelector('{selector}').textContent === '{text}'");
+        page.HoldsAcrossLoadsAsync($"document.readyState === 'complete' && document.querySelector('{selector}').textContent === '{text}'");
 
     private Task<NodeProcess> StartAsync(string sample, params string[] arguments) =>
         SampleProcess.StartAsync(sample, Programs.Built(sample), _port, _data.Path, arguments);

@@ -1,9 +1,11 @@
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Retries that make other inner calls than an earlier run has.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes the fields.")]
 public sealed class DivergedRetrySpecs : IAsyncLifetime
 {
     private readonly RoomHarness _rooms = new();
