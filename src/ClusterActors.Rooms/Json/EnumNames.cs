@@ -43,12 +43,15 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     /// <summary>Whether a type has enums that its options write as numbers, and that can be stored as names instead.</summary>
     /// <remarks>
     /// At the first name that it does not expect, version 0.16 reads all enums of the value as standard names, also those that declare a converter.
-    /// If one of them has another spelling, the others must therefore remain numbers.
+    /// If one of them has another spelling, the others must therefore remain numbers. They also do beside a converter that may choose a class by an
+    /// enum, because it writes that enum with these options, and reads it by hand.
     /// </remarks>
     public static bool Suit(JsonTypeInfo contract)
     {
         HashSet<Type> parts = [];
         AddParts(contract, parts);
+        if (parts.Any(part => MayChooseClassByEnum(contract.Options.GetTypeInfo(part))))
+            return false;
         var enums = parts.Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
         return enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
     }
@@ -59,6 +62,13 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
         (JsonConverter)Activator.CreateInstance(typeof(Converter<>).MakeGenericType(typeToConvert), Standard.CreateConverter(typeToConvert, options))!;
 
     private static bool DeclaresConverter(Type type) => type.IsDefined(typeof(JsonConverterAttribute), inherit: false);
+
+    private static bool MayChooseClassByEnum(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
+        ? IsBaseWithEnum(contract.Type)
+        : contract.Properties.Any(property => property.CustomConverter is not null && IsBaseWithEnum(property.PropertyType));
+
+    private static bool IsBaseWithEnum(Type type) =>
+        type.IsAbstract && !RoomContracts.IsFramework(type) && type.GetProperties().Any(property => property.PropertyType.IsEnum);
 
     private static void AddParts(JsonTypeInfo contract, HashSet<Type> parts)
     {

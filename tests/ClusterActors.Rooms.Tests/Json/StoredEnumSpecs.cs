@@ -41,6 +41,22 @@ public class StoredEnumSpecs
         public override void Write(Utf8JsonWriter writer, Size value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString()[..1]);
     }
 
+    [JsonConverter(typeof(ByRole))]
+    private abstract record Person(Role Role);
+
+    private sealed record Author() : Person(Role.Editor);
+
+    private sealed class ByRole : JsonConverter<Person>
+    {
+        public override Person Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            (Role)JsonElement.ParseValue(ref reader).GetProperty("role").GetInt32() == Role.Editor ? new Author() : throw new JsonException();
+
+        public override void Write(Utf8JsonWriter writer, Person value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value, value.GetType(), options);
+    }
+
+    private sealed record Paper(Rights Rights, Person Person);
+
     private sealed record Seat(Role Id, int Count);
 
     private sealed record Team(Role Role, Rights? Rights = null, ImmutableDictionary<Role, Role>? Deputies = null, ImmutableList<Seat>? Seats = null);
@@ -82,6 +98,24 @@ public class StoredEnumSpecs
         public void Handle(Touch call) => Save(State);
 
         protected override Shirt Initial() => new(Role.Editor, Size.Large);
+    }
+
+    [Room("paper")]
+    private sealed class PaperRoom : Room<Paper>
+    {
+        public void Handle(Touch call) => Save(State);
+
+        protected override Paper Initial() => new(Rights.Read, new Author());
+    }
+
+    [Fact]
+    public async Task Numbers_stay_beside_a_converter_that_chooses_a_class_by_an_enum()
+    {
+        await using var room = TestRoom.Start<PaperRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"rights":1,"person":{"role":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
