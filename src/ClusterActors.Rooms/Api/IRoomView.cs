@@ -22,8 +22,8 @@ namespace ClusterActors.Rooms;
 public interface IRoomView<out TView>
 {
     /// <summary>
-    /// Returns what a viewer sees. While there are watchers, it runs once for each distinct viewer after each call, alarm and timer
-    /// that can have changed the room.
+    /// Returns what a viewer sees. While there are watchers, it runs once for each distinct viewer after each alarm, timer and call
+    /// other than a query.
     /// If its code never uses the viewer, one run may serve all. The result leaves when the changes before it are durable.
     /// </summary>
     /// <remarks>It can read the state and the room's fields, and cannot change the room. If it throws or refuses, the viewer's watches end.

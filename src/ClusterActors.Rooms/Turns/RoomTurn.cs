@@ -167,8 +167,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public bool IsQuery => type.IsQuery(Request?.Body);
 
     /// <summary>Whether a view or a right may differ after it although the record is the same.</summary>
-    /// <remarks>An alarm or a timer often runs only because time has passed, and a call because a right has changed outside the room.</remarks>
-    public bool MayChangeViews => kind != TurnKind.Call || type.HasRules || (!IsQuery && (type.Code.HasOwnData || _scope is not null));
+    /// <remarks>A view can show fields, members that are not stored, services and the time. A right can change outside the room.</remarks>
+    public bool MayChangeViews => !IsQuery || type.HasRules;
 
     public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, context.Services.CreateScope).ServiceProvider;
 
@@ -499,9 +499,16 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     {
         // An alarm that repeats begins a trace each time. One that stays as it is keeps its trace and its id, and so needs no write.
         var repeats = (kind == TurnKind.Alarm && alarm == name) || type.Class == typeof(ScheduleRoom);
-        var set = alarm is not null && Alarms.TryGetValue(alarm, out var before) && before.Due == due
-            ? before with { Failures = 0 }
-            : new Alarm(due, Trace: repeats ? RoomTraces.Current?.AsLink() : RoomTraces.Current) { Id = Random.Shared.NextInt64() };
+        var set = new Alarm(due, Trace: repeats ? RoomTraces.Current?.AsLink() : RoomTraces.Current) { Id = Random.Shared.NextInt64() };
+        if (alarm is not null && Alarms.TryGetValue(alarm, out var before))
+        {
+            // Rooms often set an alarm from their state after each call or start. For a time that has come, its next run is still a retry (R9).
+            if (before.Due == due)
+                set = before with { Failures = 0 };
+            else if (!before.IsSetAside && due <= RoundUp(context.Node.NowTicks))
+                set = set with { Id = before.Id, SafeUntil = before.SafeUntil };
+        }
+
         Alarms = With(Alarms, alarm!, set, $"alarms. {KeepTimes}");
     }
 

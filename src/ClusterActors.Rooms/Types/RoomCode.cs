@@ -4,7 +4,6 @@ using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Records;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.Rooms.Types;
 
@@ -17,7 +16,6 @@ internal sealed class RoomCode
     public RoomCode(RoomClass room, RoomJson json)
     {
         NeedsServices = room.Type.GetConstructors().Any(constructor => constructor.GetParameters().Length > 0);
-        HasOwnData = DeepImmutable.FieldsOf(room.Type).Any(MayChange);
         HasRules = room.Type.IsAssignableTo(typeof(IRoomAccess));
         KnowsSubscribers = HasRules || Room.KnowsSubscribers(room.Type);
         IsStartedBySubscribers = Room.HasTimers(room.Type);
@@ -43,9 +41,6 @@ internal sealed class RoomCode
 
     public bool NeedsServices { get; }
 
-    /// <summary>Whether its objects have fields, apart from the state, through which a call can change what a view shows.</summary>
-    public bool HasOwnData { get; }
-
     public bool HasRules { get; }
 
     public bool KnowsSubscribers { get; }
@@ -55,8 +50,4 @@ internal sealed class RoomCode
     public FrozenDictionary<string, RoomMethod> MethodsByName { get; } = FrozenDictionary<string, RoomMethod>.Empty;
 
     public FrozenDictionary<Type, RoomMethod> MethodsByCall { get; } = FrozenDictionary<Type, RoomMethod>.Empty;
-
-    private static bool MayChange(FieldInfo field) => field.DeclaringType!.BaseType != typeof(Room)
-        && field.FieldType != typeof(IRooms) && !field.FieldType.IsAssignableTo(typeof(ILogger))
-        && !(field.IsInitOnly && DeepImmutable.Is(field.FieldType));
 }

@@ -81,6 +81,20 @@ public sealed class AlarmKeySpecs : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData(0, 1)]
+    [InlineData(60, 2)]
+    public async Task A_failed_alarm_that_a_call_sets_again_charges_again_only_if_its_time_is_in_the_future(int seconds, int charges)
+    {
+        await SetAsync(ChargeAndFailOnceAsync);
+        await FireAfterAsync(TimeSpan.FromSeconds(1), runs: 1);
+
+        await _rooms.RunAsync(room => room.Alarms.Set("renew", _clock.GetUtcNow() + TimeSpan.FromSeconds(seconds)));
+        await FireAfterAsync(TimeSpan.FromSeconds(seconds), runs: 2);
+
+        Assert.Equal((1, charges), (await CountAsync("a"), await CountAsync("b")));
+    }
+
+    [Theory]
     [InlineData("differs", 1)]
     [InlineData("is late", 24 * 60)]
     public async Task An_alarm_whose_retry_would_charge_again_waits_for_an_operator(string retry, int minutes)

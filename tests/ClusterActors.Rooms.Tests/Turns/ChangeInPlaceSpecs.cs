@@ -109,16 +109,20 @@ public class ChangeInPlaceSpecs
         protected override int Initial() => 0;
     }
 
-    [Room("typing")]
-    private sealed class TypingRoom : PlainRoom<int>, IRoomView<string>
+    private sealed class Draft
     {
-        private string _typed = "";
+        [JsonIgnore]
+        public string Typed { get; set; } = "";
+    }
 
-        public string View(string? viewer) => _typed;
+    [Room("typing")]
+    private sealed class TypingRoom : PlainRoom<Draft>, IRoomView<string>
+    {
+        public string View(string? viewer) => State.Typed;
 
-        public void Handle(Redeem call) => _typed = call.Coupon;
+        public void Handle(Redeem call) => State.Typed = call.Coupon;
 
-        protected override int Initial() => 0;
+        protected override Draft Initial() => new();
     }
 
     [Fact]
@@ -214,7 +218,7 @@ public class ChangeInPlaceSpecs
         Assert.Equal([1, 1, 1, 1, 1, 1], await CountSerializationsAsync<ShelfRoom, Shelf>());
 
     [Fact]
-    public async Task The_views_are_not_computed_after_a_query_or_a_call_that_changes_nothing()
+    public async Task The_views_are_not_computed_after_a_query()
     {
         await using var rooms = new RoomHarness(services: services => services.AddRoom<CountedRoom>());
         var room = rooms.Runtime.Get<CountedRoom>("a");
@@ -223,7 +227,6 @@ public class ChangeInPlaceSpecs
         var first = await views.NextAsync();
 
         await room.CallAsync(new Ask());
-        await room.CallAsync(new Look());
         await room.CallAsync(new Store());
         await room.CallAsync(new Ask());
 
@@ -232,7 +235,7 @@ public class ChangeInPlaceSpecs
     }
 
     [Fact]
-    public async Task A_view_shows_a_field_that_a_call_has_changed()
+    public async Task A_view_shows_a_change_that_is_not_saved()
     {
         await using var room = TestRoom.Start<TypingRoom>();
         await using var views = room.Room.WatchAsync<string>().Read();
