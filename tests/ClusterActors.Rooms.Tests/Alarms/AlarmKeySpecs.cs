@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
@@ -8,6 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>The calls that an alarm awaits.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes the fields.")]
 public sealed class AlarmKeySpecs : IAsyncLifetime
 {
     private readonly FakeTimeProvider _clock = new();
@@ -155,7 +157,7 @@ public sealed class AlarmKeySpecs : IAsyncLifetime
         Assert.Equal(20, await CountAsync("b"));
     }
 
-    private Task SetAsync(Func<CancellationToken, Task> onAlarm)
+    private Task<string> SetAsync(Func<CancellationToken, Task> onAlarm)
     {
         _rooms.Script.BeforeDue = (_, cancel) => onAlarm(cancel);
         return _rooms.RunAsync(room => room.Alarms.Set("renew", TimeSpan.FromSeconds(1)));

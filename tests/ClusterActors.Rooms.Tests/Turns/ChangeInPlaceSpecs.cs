@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using System.Diagnostics.CodeAnalysis;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -64,8 +64,10 @@ public class ChangeInPlaceSpecs
 
     private abstract record Shape;
 
+    [SuppressMessage("Performance", "CA1852", Justification = "Users rarely seal their records.")]
     private record Dot((int X, int Y) Place, DayOfWeek Day) : Shape;
 
+    [SuppressMessage("Performance", "CA1852", Justification = "Users rarely seal their records.")]
     private record Drawing(ImmutableList<Shape> Shapes, ImmutableDictionary<string, decimal?> Prices, DateTimeOffset At);
 
     private abstract record Part;
