@@ -1,7 +1,9 @@
+using System.Collections.Concurrent;
 using ClusterActors.Node.Tests.Operator.Backups.Files;
 using ClusterActors.Web.Tests.Harness;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.FleetTests.Page;
@@ -84,6 +86,30 @@ public sealed class SessionPageSpecs
         Assert.Equal("null", await page.RunAsync("document.querySelector('.servers')"));
         await page.PressAsync("button", "Sign in again");
         await page.HoldsAsync("location.pathname === '/Account/Login'");
+    }
+
+    [SkippableFact]
+    public async Task A_page_behind_a_load_balancer_does_not_start_over_when_another_instance_replies()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        var requests = new ConcurrentQueue<string>();
+        await using var app = new WebApp(services => services.AddClusterActors(), "Development");
+        app.App.Use((context, next) =>
+        {
+            requests.Enqueue(Path.GetFileName(context.Request.Path.Value!));
+            return context.Request.Path == "/fleet/api/v1/session"
+                ? context.Response.WriteAsJsonAsync(new { signedIn = false, maySee = true, maySteer = true, node = $"app-{requests.Count}" })
+                : next(context);
+        });
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await using var browser = Browser.Start();
+
+        using var page = await browser.OpenAsync($"{app.Client.BaseAddress}fleet/");
+
+        await Eventually.HoldsAsync(() => requests.Count(name => name == "stream") > 1, "the page has opened its second stream");
+        await page.ShowsAsync(".summary", "All is well");
+        Assert.Single(requests, name => name == "history");
     }
 
     [SkippableFact]

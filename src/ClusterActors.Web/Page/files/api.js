@@ -53,10 +53,10 @@ export const remove = path => request("DELETE", path);
  * @param onFleet Called with each view.
  * @param onState Called with "open", with "lost" or "old" after 4 s without a usable view, or with "unknown" and a reason if no manager replies.
  * @param onFailure Called with the error if a view cannot be read or applied.
- * @param onChange Called when a stream opens or ends. The server checks the session for each stream, and ends the stream with it.
+ * @param onEnd Called when a stream ends or is refused. The server checks the session for each stream, and ends the stream with it.
  * @returns A function that unsubscribes.
  */
-export function watch(onFleet, onState, onFailure, onChange) {
+export function watch(onFleet, onState, onFailure, onEnd) {
   let source, silence, retry, isOld;
 
   // A hung server keeps its connection open but sends nothing.
@@ -90,9 +90,8 @@ export function watch(onFleet, onState, onFailure, onChange) {
       onState("unknown", JSON.parse(event.data).detail);
     });
 
-    source.onopen = onChange;
     source.onerror = () => {
-      onChange();
+      onEnd();
 
       // The browser reconnects by itself, except after an error response.
       if (source.readyState === EventSource.CLOSED) retry = setTimeout(open, 2000);

@@ -67,7 +67,9 @@ function Dashboard({ session, hasEnded, onSession, onSignOut, onFailure }) {
     };
     loadHistory();
     return watch(onView, (state, why) => setLink(link => link.state === state && link.why === why ? link : { state, why }), onFailure, onSession);
-  }, [session]);
+
+    // Only other rights need a new stream. Behind a load balancer, the rest of the session changes with each request.
+  }, [session.signedIn, session.maySteer]);
 
   if (!fleet) return html`<p class="quiet" role="status">${link.why ?? waitingTexts[link.state]}</p>`;
   const rows = servers(fleet, known.current.rates);
