@@ -58,7 +58,7 @@ internal sealed class ManagerActor : PartActor
     private readonly IActorRef _gateway;
     private ManagerState _state;
     private Roster _roster;
-    private ImmutableArray<NamedServer> _savedRoster = [];
+    private ImmutableArray<NamedServer> _savedRoster;
     private SlowRebalance _rebalance = new(TimeSpan.Zero);
 
     public ManagerActor(ManagerSettings settings, TimeProvider time, Random random, LeadershipGate gate, IActorRef authority, IActorRef gateway)
@@ -71,6 +71,7 @@ internal sealed class ManagerActor : PartActor
         _startedAt = time.GetTimestamp();
         _state = new ManagerState { Settings = settings };
         _roster = new Roster(settings.Remembered);
+        _savedRoster = settings.Remembered;
         _figures.Publish(_state);
     }
 
@@ -218,7 +219,7 @@ internal sealed class ManagerActor : PartActor
         _roster = _roster.At(_state, Now);
         if (_state.Settings.RosterFile is not { } file || !Context.Child(RosterWriter).IsNobody())
             return;
-        var workers = Roster.Of(_state, LiveWorkers.Addresses(_gate));
+        var workers = Roster.Of(_state, LiveWorkers.Addresses(_gate)).AddRange(_roster.Missing);
         if (workers.SequenceEqual(_savedRoster))
             return;
         _savedRoster = workers;

@@ -95,6 +95,26 @@ public sealed class FleetViewPageSpecs
         await page.ListsAsync("first up", "manager up");
     }
 
+    [Fact]
+    public async Task A_missing_worker_stays_in_the_roster_for_as_long_as_it_is_listed()
+    {
+        using var folder = new ScratchFolder();
+        var port = FreePort.Next();
+        string[] settings = [$"clustersPort={port}", $"dataDirectory=\"{folder.Path}\""];
+        var roster = Path.Combine(Directory.CreateDirectory(Path.Combine(folder.Path, "manager")).FullName, "roster.json");
+        await File.WriteAllTextAsync(roster, $$"""[{"node":"missing","address":"127.0.0.1:{{FreePort.Next()}}"}]""");
+        await using (var manager = await NodeProcess.RunManagerAsync(settings))
+        {
+            await using var first = await NodeProcess.RunWorkerAsync("first", [port]);
+            await Eventually.HoldsAsync(() => File.ReadAllText(roster).Contains("first", StringComparison.Ordinal), "the roster is saved");
+            Assert.Contains("missing", await File.ReadAllTextAsync(roster), StringComparison.Ordinal);
+        }
+
+        await using var alone = await NodeProcess.RunManagerAsync([.. settings, "manager.forgetAfter=5s", "manager.keepGone=1s"]);
+
+        await Eventually.EqualsAsync("[]", () => File.ReadAllText(roster), "the roster of a manager without workers");
+    }
+
     private static Task StatusShowsAsync(NodeProcess manager, string text)
     {
         var output = "";
