@@ -58,7 +58,9 @@ public class HubHandler : IAsyncBusinessHandler, IClientGate, IHubRouter
             return;
         }
 
-        ((BusinessHost)host).Hosted!.IsUsed = true;
+        var worker = (BusinessHost)host;
+        worker.Hosted!.IsUsed = true;
+        worker.HasNoUseForPorts = _routes.Count == 0;
         if (_lifetime.IsJob)
             _ = _lifetime.StartAsync();
         else

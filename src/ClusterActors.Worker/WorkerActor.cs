@@ -207,6 +207,8 @@ internal sealed class WorkerActor : PartActor
     /// <returns><see langword="null"/> if the reply follows when the port has opened or failed.</returns>
     private CommandOutcome.Refused? OpenPort(WorkerCommands.Execute execute, int port)
     {
+        if (_options.RefusesNewPorts)
+            return new(FailureCode.OutOfRange, "this server is an application's instance, whose clients connect to its web server; configure the port there");
         if (_ports.ValidateOpen(port, _startup.ClusterPort, _options.Limits.MaxPorts) is { } refused)
             return refused;
         var before = _ports.Text;
@@ -410,6 +412,9 @@ internal sealed record WorkerOptions(
     Action ThreadsWithdrawn,
     IActorRef? Backup = null)
 {
+    /// <summary>Whether a new client port could serve no client, as in a web application.</summary>
+    public bool RefusesNewPorts { get; init; }
+
     /// <summary>Returns the number of connections since the start.</summary>
     public Func<long> ClientTotal { get; init; } = () => 0;
 

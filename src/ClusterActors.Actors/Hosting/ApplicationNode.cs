@@ -24,6 +24,8 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
 {
     internal sealed class NoClients : IBusinessHandler, IClientGate
     {
+        public void Start(IBusinessHost host) => ((BusinessHost)host).HasNoUseForPorts = true;
+
         public ValueTask<ClientAdmission> AdmitAsync(ClientRequest request, CancellationToken cancellation) =>
             new(ClientAdmission.Refuse("This application has no handler for clients.", 404));
 

@@ -63,6 +63,9 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     /// <summary>The clients whose connections another server of this process holds. Set before the handler starts.</summary>
     public HostedClients? Hosted { get; set; }
 
+    /// <summary>Whether the handler would refuse every client of a client port. Set when the handler starts.</summary>
+    public bool HasNoUseForPorts { get; set; }
+
     /// <summary>Executes the requests of backends. Set after the handler has started.</summary>
     public PushService? Push { get; set; }
 

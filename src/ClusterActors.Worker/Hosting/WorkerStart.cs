@@ -192,6 +192,7 @@ internal sealed class WorkerStart
             () => _node.Loops.TellConnections(new ClientActor.ThreadsWithdrawn()),
             backup)
         {
+            RefusesNewPorts = _host.HasNoUseForPorts && Settings.Ports.Count == 0,
             ClientTotal = () => clients.Total,
             MessageTotal = () => _clients.Broadcaster.Total(ClientCount.MessagesReceived) + _node.Metrics.Hubs.HostedCalls,
             IsFull = () => clients.IdleProbe?.Start(clients, IdleConnectionProbe.BackgroundProbeInterval),

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using ClusterActors.Node.Tests.Operator.Backups.Files;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -99,6 +100,23 @@ public sealed class CommandPageSpecs
         await Eventually.EqualsAsync(HubConnectionState.Disconnected, () => hub.State, "the client");
         await page.ShowsAsync("dialog", "0 clients");
         await page.ShowsAsync("dialog .notice", "Disconnected alice");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_instance_refuses_to_open_a_port_that_could_serve_no_client(bool hasHubs)
+    {
+        await using var app = new WebApp(
+            services => _ = hasHubs ? services.AddSignalR().AddClusterActors().Services : services.AddClusterActors(), "Development", WebApp.Fleet(1)[0]);
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await Fleet.ApiReplyAsync(
+            () => app.Client.GetAsync("/fleet/api/v1/fleet"), fleet => (int)fleet["count"]! == 1 && (string?)fleet["health"]!["level"] == "well");
+
+        var reply = await app.Client.PostAsJsonAsync("/fleet/api/v1/servers/app-0/commands", new { command = "open-port", port = FreePort.Next() });
+
+        Assert.Contains("clients connect to its web server", await reply.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [SkippableFact]
