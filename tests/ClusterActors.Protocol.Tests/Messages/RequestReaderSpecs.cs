@@ -23,7 +23,7 @@ public class RequestReaderSpecs
     }
 
     [Fact]
-    public void The_names_of_enums_on_the_wire_are_those_of_version_0_8()
+    public void The_names_of_enums_on_the_wire_stay_the_same()
     {
         AssertNames<AccessScope>("anonymous viewer operator node");
         AssertNames<AckLevel>("local one all");
@@ -35,7 +35,7 @@ public class RequestReaderSpecs
         AssertNames<MemberState>("none up unreachable leaving");
         AssertNames<OriginState>("serving elsewhere degraded restoring waiting broken unknown");
         AssertNames<ServerState>("up late unreachable draining gone");
-        AssertNames<StreamUse>("copy read forward");
+        AssertNames<StreamUse>("copy read forward import");
     }
 
     private static void AssertNames<T>(string names)
