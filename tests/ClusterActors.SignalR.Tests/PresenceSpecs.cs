@@ -45,6 +45,9 @@ public abstract class PresenceSpecs(HubServers fleet)
         var group = Guid.NewGuid().ToString();
         await using var ann = await fleet.ConnectAsync(0, "ann", messagePack);
         await using var bo = await fleet.ConnectAsync(worker, "bo\nb");
+
+        // The handshake ends before the worker knows the connection, and a call runs after that.
+        await bo.CallAsync("Leave", bo.Id, group);
         await ann.CallAsync("Join", ann.Id, group);
         await using var changes = ann.Connection.StreamAsync<PresenceChange>("Watch", group, limit.Token).GetAsyncEnumerator();
         Assert.Equal("+ann", await NextAsync(changes));
