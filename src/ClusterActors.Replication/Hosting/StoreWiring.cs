@@ -88,31 +88,31 @@ internal static class StoreWiring
 
     private static StoreOptions ToOptions(
         NodeSettings settings, bool isSoleVoter, OriginStores stores, OriginStatusTable origins, Startup startup, TimeProvider time) => new()
-    {
-        Node = settings.Node,
-        Host = settings.ClustersHost,
-        Directory = NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
-        SegmentBytes = settings.Store.SegmentSize,
-        MemoryBytes = settings.Store.Memory,
-        ReserveBytes = settings.Store.Reserve,
-        StallTimeout = settings.Store.StallTimeout,
-        KeepBytes = settings.Backup.Keep,
-        ScrubInterval = settings.Backup.ScrubEvery,
-        Rules = new BackupRules
         {
-            Lease = settings.Authority.Lease,
-            Replicas = settings.Backup.Copies,
-            Acks = settings.Backup.Acks,
-            Degrades = settings.Backup.Degrades,
-            IsStandalone = !settings.ClustersSwitch,
-            IsSoleVoter = isSoleVoter,
-        },
-        AdoptAfter = settings.Backup.AdoptAfter,
-        Stores = stores,
-        Origins = origins,
-        Startup = startup,
-        FreeBytes = DiskSpace.FreeBytes,
-        Time = time,
-        Clock = BootClock.Instance,
-    };
+            Node = settings.Node,
+            Host = settings.ClustersHost,
+            Directory = NodeFolder.PathOf(settings.DataDirectory, settings.Node, ""),
+            SegmentBytes = settings.Store.SegmentSize,
+            MemoryBytes = settings.Store.Memory,
+            ReserveBytes = settings.Store.Reserve,
+            StallTimeout = settings.Store.StallTimeout,
+            KeepBytes = settings.Backup.Keep,
+            ScrubInterval = settings.Backup.ScrubEvery,
+            Rules = new BackupRules
+            {
+                Lease = settings.Authority.Lease,
+                Replicas = settings.Backup.Copies,
+                Acks = settings.Backup.Acks,
+                Degrades = settings.Backup.Degrades,
+                IsStandalone = !settings.ClustersSwitch,
+                IsSoleVoter = isSoleVoter,
+            },
+            AdoptAfter = settings.Backup.AdoptAfter,
+            Stores = stores,
+            Origins = origins,
+            Startup = startup,
+            FreeBytes = DiskSpace.FreeBytes,
+            Time = time,
+            Clock = BootClock.Instance,
+        };
 }
