@@ -15,7 +15,7 @@ public sealed class SoleVoterSpecs
     [Theory]
     [InlineData("store")]
     [InlineData("data")]
-    public async Task It_tells_clients_that_it_waits_for_other_workers_and_then_serves_alone(string handler)
+    public async Task A_sole_voter_tells_clients_that_it_waits_for_other_workers_and_then_serves_alone(string handler)
     {
         using var files = new TemporaryFiles();
         var secret = files.Write("secret", Guid.NewGuid().ToString("N")).Replace('\\', '/');

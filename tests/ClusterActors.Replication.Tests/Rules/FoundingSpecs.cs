@@ -21,7 +21,7 @@ public sealed class FoundingSpecs
     }
 
     [Fact]
-    public void It_starts_empty_alone_only_after_the_founding_delay()
+    public void An_empty_sole_voter_starts_empty_alone_only_after_the_founding_delay()
     {
         Wait(Rules.FoundingDelay - Rules.Lease);
         Assert.Equal(FailoverPhase.Surveying, _state.Phase);
@@ -31,7 +31,7 @@ public sealed class FoundingSpecs
     }
 
     [Fact]
-    public void It_starts_empty_as_soon_as_the_other_workers_of_a_new_fleet_have_replied()
+    public void An_empty_sole_voter_starts_empty_as_soon_as_the_other_workers_of_a_new_fleet_have_replied()
     {
         List("p", "a");
         Step(new FailoverInput.Replied("a", null) { Remembers = ["p", "a"] });
@@ -40,7 +40,7 @@ public sealed class FoundingSpecs
     }
 
     [Fact]
-    public void It_waits_without_a_limit_for_a_worker_that_another_one_remembers()
+    public void An_empty_sole_voter_waits_without_a_limit_for_a_worker_that_another_one_remembers()
     {
         List("p", "a");
         Step(new FailoverInput.Replied("a", null) { Remembers = ["p", "a", "b"] });
