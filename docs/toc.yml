@@ -73,14 +73,10 @@
           href: develop/keys.md
         - name: Callers and access
           href: develop/access.md
-        - name: Choose how to deliver updates
-          href: develop/live-updates.md
-        - name: Live views
+        - name: Views and live updates
           href: develop/views.md
         - name: History
           href: develop/history.md
-        - name: Subscribers
-          href: develop/subscribers.md
         - name: Alarms, timers and one-way calls
           href: develop/alarms.md
         - name: Jobs and schedules
