@@ -25,18 +25,15 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
     /// <summary>The least that a push takes from the <see cref="Credit"/>.</summary>
     public const int MinPushBytes = 1024;
 
-    /// <summary>
-    /// How many bytes the room may push before it must end the poll, which bounds what waits for a slow worker. A worker of version 0.10 gives
-    /// no credit, and a room of that version ignores it. The first change then ends the poll.
-    /// </summary>
+    /// <summary>How many bytes the room may push before it must end the poll, which bounds what waits for a slow worker.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Credit { get; init; }
 
-    /// <summary>Whether the worker takes a value in several replies. One of version 0.9 does not.</summary>
+    /// <summary>Only version 0.16 reads this. Without it, its rooms refuse to send a value that needs several replies.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool TakesParts { get; init; }
 
-    /// <summary>Whether the worker waits for the <see cref="MaxBacklog"/>. One of version 0.15 does not, so its reply is dropped at the deadline.</summary>
+    /// <summary>Only version 0.16 reads this. Without it, its rooms drop a reply at the deadline, instead of after the <see cref="MaxBacklog"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WaitsForBacklog { get; init; }
 }

@@ -34,7 +34,7 @@ internal sealed class ReturnPath(RoomLinkOutbox link, Address origin, RoomReques
     public long AwaitedUntil { get; } = request.Deadline + request.Body switch
     {
         OneWayRequest => Tolerances.GracePeriod,
-        WatchRequest { Poll.WaitsForBacklog: true } => WatchPoll.MaxBacklog,
+        WatchRequest => WatchPoll.MaxBacklog,
         _ => 0,
     };
 

@@ -99,9 +99,6 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         public FeedInterest Interest { get; } = new();
 
-        /// <inheritdoc cref="WatchPoll.TakesParts"/>
-        public bool TakesParts { get; set; }
-
         public RoomRequest? Held { get; set; }
 
         /// <summary>Where the last reply to its latest poll has gone, if that is another worker.</summary>
@@ -110,20 +107,14 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         /// <summary>What is left of the held poll's <see cref="WatchPoll.Credit"/>.</summary>
         public int Credit { get; set; }
 
-        /// <summary>The number of the next reply to the held poll; <see langword="null"/> if that poll has come without credit.</summary>
-        public int? NextNumber { get; set; }
+        /// <summary>The number of the next reply to the held poll.</summary>
+        public int NextNumber { get; set; }
 
         /// <summary>Counts the replies to all of its polls.</summary>
         public long Replies { get; set; }
 
         /// <summary>When to answer the held poll or, if there is none, to forget the feed.</summary>
         public long Due { get; set; }
-
-        /// <summary>Returns a value, or a failure if the worker cannot receive it.</summary>
-        public TopicValue Fit(TopicValue value) => TakesParts || value.Bytes.Length <= WatchReply.MaxPartBytes
-            ? value
-            : TopicValue.Of(new RoomException(
-                RoomError.Failed, $"The view has {value.Bytes.Length} bytes, but an instance of version 0.9 takes {WatchReply.MaxPartBytes}. Upgrade it."));
     }
 
     private readonly Dictionary<long, Feed> _feeds = [];
@@ -172,10 +163,9 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         EndPoll(feed);
         _feeds[poll.Feed] = feed;
         feed.Sequence = poll.Sequence;
-        feed.TakesParts = poll.TakesParts;
         feed.Held = request;
         feed.Credit = poll.Credit;
-        feed.NextNumber = poll.Credit > 0 ? 1 : null;
+        feed.NextNumber = 1;
         feed.Due = clock.Now + WatchPoll.MaxHold;
         _hasNews = true;
         foreach (var (number, name) in poll.Added)
@@ -336,7 +326,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         var hasWithheld = _rights > 0 && WithholdNewRights();
         _due.Sort(static (first, second) => (first.Rank, first.Number).CompareTo((second.Rank, second.Number)));
         foreach (var watch in _due)
-            _changes.Add(new TopicChange(watch.Number, watch.Received, feed.Fit(watch.Next)));
+            _changes.Add(new TopicChange(watch.Number, watch.Received, watch.Next));
         var reply = WatchReply.Write(feed.Sender, feed.NextNumber++, CollectionsMarshal.AsSpan(_changes), out var written);
         feed.Replies++;
         for (var index = 0; index < written.Count; index++)

@@ -18,9 +18,9 @@ internal readonly record struct TopicChange(long Number, TopicValue? Before, Top
 /// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
 /// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has. Version 0.16 sends and reads that mark.
 /// </para>
-/// <para>Only a poll with <see cref="WatchPoll.Credit"/> gets the following:</para>
+/// <para>These changes have a special form:</para>
 /// <list type="bullet">
-/// <item>Each reply after its first begins with an empty change of <see cref="NumberMark"/>, which has the reply's number as its start.</item>
+/// <item>Each further reply to a poll begins with an empty change of <see cref="NumberMark"/>, which has the reply's number as its start.</item>
 /// <item>A change with the error <see cref="WithRuns"/> is followed by the number of its runs, and by the offsets and the length of each.</item>
 /// <item>A change with the error <see cref="Repeated"/> equals an earlier one of the reply. Its start counts the other changes before that one.</item>
 /// </list>
@@ -40,7 +40,7 @@ internal static class WatchReply
             };
     }
 
-    /// <summary>The longest middle, which leaves room in a frame of Akka.Remote. A worker of version 0.9 takes no larger value.</summary>
+    /// <summary>The longest middle, which leaves room in a frame of Akka.Remote.</summary>
     public const int MaxPartBytes = 100_000;
 
     private const int MaxBytes = 64 * 1024;
@@ -54,18 +54,18 @@ internal static class WatchReply
 
     /// <summary>Writes the first of the changes, and as many more as fit.</summary>
     /// <param name="sender">A random number for the room's side of the feed. Two actors of a room can both answer a feed's first poll.</param>
-    /// <param name="number">Counts the replies to one poll from 1; <see langword="null"/> if the poll has no credit.</param>
+    /// <param name="number">Counts the replies to one poll from 1.</param>
     /// <param name="changes">The changes.</param>
     /// <param name="written">What the feed then has of each topic that was written.</param>
-    public static byte[] Write(long sender, int? number, ReadOnlySpan<TopicChange> changes, out List<TopicValue> written)
+    public static byte[] Write(long sender, int number, ReadOnlySpan<TopicChange> changes, out List<TopicValue> written)
     {
         using var scratch = BinaryScratch.Rent();
         var writer = scratch.Writer;
         writer.Write(sender);
         if (number > 1)
-            WriteEmpty(writer, NumberMark, error: 0, start: number.Value);
+            WriteEmpty(writer, NumberMark, error: 0, start: number);
         written = new(changes.Length);
-        List<TopicChange>? distinct = number is null || changes.Length == 1 ? null : [];
+        List<TopicChange>? distinct = changes.Length == 1 ? null : [];
         foreach (var change in changes)
         {
             if (IndexOfSame(distinct, change) is >= 0 and var same && scratch.Written.Length <= MaxBytes)
@@ -75,7 +75,7 @@ internal static class WatchReply
                 continue;
             }
 
-            var delta = ByteDelta.Between(change.Before?.Bytes, change.After.Bytes, findsRuns: number is not null && change.After.Error is null);
+            var delta = ByteDelta.Between(change.Before?.Bytes, change.After.Bytes, findsRuns: change.After.Error is null);
             if (written.Count > 0 && scratch.Written.Length + delta.New.Length > MaxBytes)
                 break;
             written.Add(delta.New.Length > MaxPartBytes ? WritePart(writer, change) : WriteWhole(writer, change, delta));

@@ -58,7 +58,7 @@ internal sealed class Network(World world)
 
         world.Journal.Note($"call: {caller} {(request.IsResend ? "resends" : "sends")} #{request.Id.Sequence}, {request.Body.Name} to {request.Room}");
 
-        // Some feeds use up their credit quickly, and some have none, as with an instance of version 0.10.
+        // Some feeds use up their credit quickly, and some with their first reply.
         if (request.Body is WatchRequest { Poll: var poll } watch && (poll.Feed & 3) is < 2 and var kind)
             request = request with { Body = new WatchRequest(poll with { Credit = (int)kind * 3 * WatchPoll.MinPushBytes }).In(watch.Envelope) };
         if (caller.Member is not { MayAct: true })

@@ -98,7 +98,7 @@ public class NewRightSpecs
     private async Task PollAsync(RoomHarness host, Dictionary<long, string> added, string type = "notices")
     {
         var replied = new TaskCompletionSource<RoomReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var body = new WatchRequest(new WatchPoll(1, ++_sequence, added, []) { TakesParts = true }).In(Envelope.ForRules(Caller.Server));
+        var body = new WatchRequest(new WatchPoll(1, ++_sequence, added, [])).In(Envelope.ForRules(Caller.Server));
         host.Router.Send(new RoomRequest(new RoomKey(type, "a"), body, new RoomCallId(1, 0, _sequence), 0, long.MaxValue / 2)
         {
             ReplyTo = new Relay(reply: replied.SetResult),

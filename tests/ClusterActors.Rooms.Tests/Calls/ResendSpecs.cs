@@ -149,7 +149,7 @@ public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
     [InlineData(false, 30)]
     public void A_poll_waits_beyond_its_deadline_only_for_an_announced_reply(bool isAnnounced, int seconds)
     {
-        Call("a", body: new WatchRequest(new WatchPoll(1, 1, [], []) { WaitsForBacklog = true }));
+        Call("a", body: new WatchRequest(new WatchPoll(1, 1, [], [])));
         if (isAnnounced)
             Worker.Runtime.Caller.NoteAnnounced(_sent.Single().Id, new ReplyRoute());
 

@@ -41,15 +41,13 @@ public sealed class PushSpecs : IAsyncLifetime
     private readonly RoomHarness _rooms;
     private readonly ConcurrentDictionary<(long Feed, long Sequence), bool> _polls = new();
     private volatile Action<RoomReply, Action> _carry = (_, arrive) => arrive();
-    private Func<WatchPoll, WatchPoll> _change = poll => poll;
 
     public PushSpecs() => _rooms = new RoomHarness(route: _ => new Relay(request =>
     {
-        var poll = _change(((WatchRequest)request.Body).Poll);
+        var poll = ((WatchRequest)request.Body).Poll;
         _polls[(poll.Feed, poll.Sequence)] = true;
         _host.Router.Send(request with
         {
-            Body = new WatchRequest(poll),
             ReplyTo = new Relay(reply: reply => _carry(reply, () => request.ReplyTo!.OnReply(reply.AsNeededNow()))),
         });
     }));
@@ -64,18 +62,15 @@ public sealed class PushSpecs : IAsyncLifetime
         await _host.DisposeAsync();
     }
 
-    [Theory]
-    [InlineData(true, 3, 4)]
-    [InlineData(false, 151, 152)]
-    public async Task One_poll_carries_many_changes_unless_one_side_is_of_an_earlier_version(bool hasCredit, int fewestPolls, int mostPolls)
+    [Fact]
+    public async Task One_poll_carries_many_changes()
     {
-        _change = poll => hasCredit ? poll : poll with { Credit = 0 };
         await using var views = await WatchAsync();
 
         for (var count = 1; count <= 150; count++)
             await IncrementAsync(views, count);
 
-        Assert.InRange(_polls.Count, fewestPolls, mostPolls);
+        Assert.InRange(_polls.Count, 3, 4);
         Assert.Equal(1, Feeds);
     }
 

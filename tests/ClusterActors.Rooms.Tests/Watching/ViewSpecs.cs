@@ -175,18 +175,6 @@ public class ViewSpecs
             Assert.Equal(new string((char)('a' + (view.Count % 26)), 500_000), view.Text);
     }
 
-    [Fact]
-    public async Task A_worker_that_takes_no_parts_is_told_that_a_view_is_too_large_for_it()
-    {
-        await using var rooms = new RoomHarness(route: router => new Relay(
-            request => router.Send(request with { Body = new WatchRequest(request.Body.Wire.ReadJson<WatchPoll>() with { TakesParts = false }) })));
-        rooms.Script.OnView = (_, _) => new Tally { Text = new string('x', 200_000) };
-
-        var failure = await Assert.ThrowsAsync<RoomException>(async () => await rooms.Room.WatchAsync<Tally>().FirstAsync());
-
-        Assert.Contains("version 0.9", failure.Message, StringComparison.Ordinal);
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -74,7 +74,7 @@ public sealed class WatchBacklogSpecs : IAsyncLifetime
     private SlowPath Poll(int sequence)
     {
         var (path, now) = (new SlowPath(), _host.Runtime.Clock.Now);
-        var poll = new WatchPoll(1, sequence, sequence == 1 ? new() { [1] = Topics.OfViewer(null) } : [], []) { TakesParts = true, Credit = 65_536 };
+        var poll = new WatchPoll(1, sequence, sequence == 1 ? new() { [1] = Topics.OfViewer(null) } : [], []) { Credit = 65_536 };
         _host.Router.Send(new RoomRequest(RoomHarness.Key, new WatchRequest(poll), new RoomCallId(1, 0, sequence), now, now + WatchPoll.Timeout)
         {
             ReplyTo = path,

@@ -5,10 +5,8 @@ namespace ClusterActors.Rooms.Tests;
 
 public class WatchReplySpecs
 {
-    [Theory]
-    [InlineData(null)]
-    [InlineData(1)]
-    public void A_large_value_arrives_in_parts_that_fit_into_a_frame(int? number)
+    [Fact]
+    public void A_large_value_arrives_in_parts_that_fit_into_a_frame()
     {
         var random = new Random(11);
         var known = new TopicValue([]);
@@ -18,7 +16,7 @@ public class WatchReplySpecs
             var value = new TopicValue([.. known.Bytes[..edges], .. random.GetItems<byte>([1, 2], random.Next(300_000)), .. known.Bytes[^edges..]]);
             do
             {
-                var reply = WatchReply.Write(sender: 1, number, [new(9, known, value)], out var written);
+                var reply = WatchReply.Write(sender: 1, number: 1, [new(9, known, value)], out var written);
                 known = Assert.Single(WatchReply.Read(reply, _ => known.Bytes)).Value;
 
                 Assert.InRange(reply.Length, 0, WatchReply.MaxPartBytes + 200);
@@ -30,11 +28,10 @@ public class WatchReplySpecs
     }
 
     [Theory]
-    [InlineData(null, 6)]
-    [InlineData(null, 3000)]
+    [InlineData(1, 3000)]
     [InlineData(1, 6)]
     [InlineData(300, 3000)]
-    public void Any_reply_restores_the_new_values_of_the_topics_that_the_feed_still_has(int? number, int maxBytes)
+    public void Any_reply_restores_the_new_values_of_the_topics_that_the_feed_still_has(int number, int maxBytes)
     {
         var random = new Random(7);
         for (var round = 0; round < 1000; round++)
@@ -48,7 +45,7 @@ public class WatchReplySpecs
             var reply = WatchReply.Write(sender: 5, number, changes, out _);
             var read = WatchReply.Read(reply, topic => kept.TryGetValue(topic, out var change) ? change.Before?.Bytes ?? [] : null).ToList();
 
-            Assert.Equal((5, number ?? 1), (WatchReply.SenderOf(reply), WatchReply.NumberOf(reply)));
+            Assert.Equal((5, number), (WatchReply.SenderOf(reply), WatchReply.NumberOf(reply)));
             Assert.Equal(kept.Keys, read.Select(each => each.Number));
             Assert.All(read, each => Assert.True(each.Value.IsSameAs(kept[each.Number].After) && each.Value.IsDenial == kept[each.Number].After.IsDenial));
         }
@@ -67,16 +64,6 @@ public class WatchReplySpecs
 
         static TopicValue LotAt(int price) => new(JsonSerializer.SerializeToUtf8Bytes(
             new { Price = price, Bids = Enumerable.Range(price - 100, 100).Select(amount => new { User = $"bidder {amount % 7}", Amount = amount, Time = 17 * amount }) }));
-    }
-
-    [Fact]
-    public void A_poll_without_credit_gets_the_format_of_earlier_versions()
-    {
-        TopicValue before = new([1, 2, 3]), after = new([1, 9, 9, 3]);
-
-        var reply = WatchReply.Write(sender: 7, number: null, [new(1, before, after), new(2, before, after)], out _);
-
-        Assert.Equal("0700000000000000" + "010000010102" + "0909" + "020000010102" + "0909", Convert.ToHexString(reply));
     }
 
     /// <summary>Removes, inserts and moves some pieces.</summary>

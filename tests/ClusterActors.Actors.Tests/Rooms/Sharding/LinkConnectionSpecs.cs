@@ -39,7 +39,7 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         akka {
           loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster
           remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-          cluster.roles = ["{{ShardedRooms.Role}}", "{{RoomLinkActor.Role}}", "{{RoomLinkActor.ConnectionRole}}"]
+          cluster.roles = ["{{ShardedRooms.Role}}"]
           cluster { gossip-interval = 50ms, leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
           cluster.failure-detector.acceptable-heartbeat-pause = 5m
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
@@ -227,13 +227,11 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
         await _wire.ExpectMsgAsync<RoomCodec.ShardReply>();
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task The_replies_to_a_poll_count_as_queued_and_outlast_its_deadline_unless_its_worker_has_version_0_15(bool waitsForBacklog)
+    [Fact]
+    public async Task The_replies_to_a_poll_count_as_queued_and_outlast_its_deadline()
     {
         _connection.HasRoom = false;
-        var poll = RequestOf(1) with { Body = new WatchRequest(new WatchPoll(1, 1, [], []) { WaitsForBacklog = waitsForBacklog }) };
+        var poll = PollOf(1);
         SendFromPeer(batch => RoomCodec.Write(batch, poll, wantsReply: true));
         var path = (IQueuedReplyTarget)RoomExtractor.Replyable(await _region.ExpectMsgAsync<RoutedRequest>(), _outbox).ReplyTo!;
         path.OnReply(new RoomReply(poll.Id, RoomStatus.InProgress, new byte[Large]));
@@ -244,11 +242,11 @@ public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTa
 
         _time.Advance(TimeSpan.FromMinutes(1));
         await QueueReplyAsync(RequestOf(2));
-        Assert.Equal(waitsForBacklog, path.IsQueued);
+        Assert.True(path.IsQueued);
         Drain();
 
-        await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == (waitsForBacklog ? 1 : 2));
-        Assert.Equal(waitsForBacklog ? [2, 1, 1] : [2], await SentAsync(waitsForBacklog ? 3 : 1));
+        await _wire.ExpectMsgAsync<RoomCodec.Announcement>(item => item.Call.Sequence == 1);
+        Assert.Equal([2, 1, 1], await SentAsync(3));
         Assert.False(path.IsQueued);
     }
 
