@@ -28,7 +28,7 @@ internal sealed record RoomLinkConnections(
 internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorRef self, RoomLinkConnections connections) : RoomLinkPeer(link)
 {
     /// <summary>Tells the link actor to call <see cref="Dial"/>.</summary>
-    public sealed record Redial(Address Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
+    public sealed record Redial(BulkConnectionPeer Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // A reply that is not announced can only cost a resend.
     private const int MaxUnannounced = 100_000;
@@ -48,23 +48,23 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
     private long _backlogEnd;
     private bool _hasLostItems;
 
+    public Address Address => address;
+
     /// <summary>How many dials in a row have failed.</summary>
     public int Refusals { get; private set; }
 
     /// <summary>Why the last of them has failed.</summary>
     public string Problem { get; private set; } = "";
 
-    /// <summary>Whether an item from before <see cref="AwaitBacklog"/> is still waiting.</summary>
-    public bool HasAwaitedBacklog => _queue.HasAnyOfFirst(_backlogEnd);
+    public override bool HasAwaitedBacklog => _queue.HasAnyOfFirst(_backlogEnd);
 
     private bool IsNew => connections.Clock.Since(_openedAt) < RedialPause;
 
     private bool HasRoom => _connection is { HasRoom: true };
 
-    /// <inheritdoc cref="RoomLinkQueue.Holds"/>
-    public bool Holds(RoomCallId call) => _queue.Holds(call);
+    public override bool Holds(RoomCallId call) => _queue.Holds(call);
 
-    public void AwaitBacklog() => _backlogEnd = _queue.Added;
+    public override void AwaitBacklog() => _backlogEnd = _queue.Added;
 
     public override void Add(in RoomLinkOutbox.Item item)
     {
@@ -107,11 +107,9 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
         SendBatch();
     }
 
-    /// <summary>Notes that the reply to a call of this worker waits in the other one's queue.</summary>
-    public void NoteAnnounced(RoomCallId call) => connections.OnAnnounced(call, _route);
+    public override void NoteAnnounced(RoomCallId call) => connections.OnAnnounced(call, _route);
 
-    /// <summary>Notes that the replies which the worker has announced so far may be lost.</summary>
-    public void NoteLostReplies()
+    public override void NoteLostReplies()
     {
         _route.IsBroken = true;
         _route = new ReplyRoute();
@@ -124,9 +122,7 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
             connections.Transport.Connect(address, self);
     }
 
-    /// <summary>Handles an event of the connection to the worker.</summary>
-    /// <returns>Whether this worker's requests or their replies may have been lost.</returns>
-    public bool Handle(BulkEvent change)
+    public override bool Handle(BulkEvent change)
     {
         switch (change)
         {
@@ -152,15 +148,13 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
         return false;
     }
 
-    /// <summary>Replaces the connection after a failure of Akka.Remote, unless it has just opened. TCP can take minutes to retransmit.</summary>
-    public void DistrustConnection()
+    public override void DistrustConnection()
     {
         if (_connection is not null && !IsNew)
             Reconnect();
     }
 
-    /// <summary>Closes the connection to a worker that has left, and lets the waiting calls try another one.</summary>
-    public void Close()
+    public override void Close()
     {
         _connection?.Close();
         NoteLostReplies();
@@ -195,7 +189,7 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
     {
         (Refusals, Problem) = (Refusals + 1, problem);
         await connections.Clock.DelayAsync(RedialPause).ConfigureAwait(false);
-        self.Tell(new Redial(address), ActorRefs.NoSender);
+        self.Tell(new Redial(this), ActorRefs.NoSender);
     }
 
     private void DropQueue(string reason)

@@ -9,9 +9,6 @@ namespace ClusterActors.Rooms.Sharding;
 /// <param name="self">This worker.</param>
 internal sealed class LossCollector(LossEvidence losses, Address self)
 {
-    // The workers that do not report their reconnections.
-    private readonly HashSet<Address> _older = [];
-
     // The workers with which a connection of Akka.Remote has failed since this one last connected to them.
     private readonly HashSet<Address> _disconnected = [];
 
@@ -20,19 +17,13 @@ internal sealed class LossCollector(LossEvidence losses, Address self)
     /// <summary>A worker that leaves takes calls with it. The others drop their replies to this one until they know that it has joined.</summary>
     public void NoteMember(Member member)
     {
-        var hasRooms = member.HasRole(ShardedRooms.Role);
-        if (hasRooms && member.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
+        if (member.HasRole(ShardedRooms.Role) && member.Status is not (MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up))
             losses.NoteForAll();
         else if (member.Address.Equals(self))
             losses.NoteConnected();
 
         if (member.Status == MemberStatus.Removed)
             _disconnected.Remove(member.Address);
-        if (hasRooms && member.Status != MemberStatus.Removed && !member.HasRole(RoomLinkActor.Role) && !member.Address.Equals(self))
-            _older.Add(member.Address);
-        else
-            _older.Remove(member.Address);
-        losses.HasOlderWorker = _older.Count > 0;
     }
 
     public void NoteShard(ShardMoved moved)

@@ -18,9 +18,6 @@ internal sealed class LossEvidence(RoomClock clock)
     private long _untilForAll;
     private long _connectedAt;
 
-    /// <summary>Whether a worker lacks <see cref="RoomLinkActor.Role"/>. It can lose any attempt without evidence.</summary>
-    public bool HasOlderWorker { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>Notes an event that can affect any call. A caller does not know through which workers its requests pass.</summary>
     public void NoteForAll() => Volatile.Write(ref _untilForAll, clock.Uptime + AftermathMilliseconds);
 
@@ -44,6 +41,6 @@ internal sealed class LossEvidence(RoomClock clock)
     }
 
     /// <inheritdoc cref="IRoomRouter.MayHaveLost"/>
-    public bool MayHaveLost(RoomKey room, long sentAt) => HasOlderWorker || sentAt <= Volatile.Read(ref _connectedAt)
+    public bool MayHaveLost(RoomKey room, long sentAt) => sentAt <= Volatile.Read(ref _connectedAt)
         || sentAt <= Volatile.Read(ref _untilForAll) || sentAt <= Volatile.Read(ref _untilByShard[RoomShards.Of(room)]);
 }

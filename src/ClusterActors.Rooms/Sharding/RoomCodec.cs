@@ -22,10 +22,10 @@ internal static class RoomCodec
     /// <summary>A reply, and the shard of the room that sent it.</summary>
     public sealed record ShardReply(int Shard, RoomReply Reply);
 
-    /// <summary>Reports that its sender may have lost items. Only workers with <see cref="RoomLinkActor.ConnectionRole"/> get it.</summary>
+    /// <summary>Reports that its sender may have lost items. Only a <see cref="BulkConnectionPeer"/> sends it.</summary>
     public sealed record LossReport;
 
-    /// <summary>Announces a reply that waits in the sender's queue. Only workers with <see cref="RoomLinkActor.ConnectionRole"/> get it.</summary>
+    /// <summary>Announces a reply that waits in the sender's queue. Only a <see cref="BulkConnectionPeer"/> sends it.</summary>
     public sealed record Announcement(RoomCallId Call);
 
     private ref struct Reader(ReadOnlySpan<byte> bytes)

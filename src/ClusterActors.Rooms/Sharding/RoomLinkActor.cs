@@ -42,10 +42,10 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
 
-    /// <summary>The Akka.Cluster role of the workers that report their reconnections. Version 0.16 looks for it.</summary>
+    /// <summary>An Akka.Cluster role that only version 0.16 reads. Without it, that version counts every call as possibly lost.</summary>
     public const string Role = "fleet:room-reconnections";
 
-    /// <summary>The Akka.Cluster role of the workers that accept a connection for batches. Version 0.16 looks for it.</summary>
+    /// <summary>An Akka.Cluster role that only version 0.16 reads. Without it, that version opens no connection for batches.</summary>
     public const string ConnectionRole = "fleet:room-connections";
 
     // A worker that has gone counts as unreachable after fewer, and the membership reports that.
@@ -67,7 +67,6 @@ internal sealed class RoomLinkActor : UntypedActor
     private readonly UnplacedRequests? _unplaced;
     private IActorRef? _region;
     private TaskCompletionSource? _backlogSent;
-    private bool _hasOwnConnections;
     private bool _isLeaving;
 
     public RoomLinkActor(
@@ -86,8 +85,6 @@ internal sealed class RoomLinkActor : UntypedActor
         _connections = connections;
         _unplaced = connections is null ? null : new UnplacedRequests(connections, probe => Deliver(new RoutedRequest(probe, _cluster.SelfAddress)));
     }
-
-    private IEnumerable<BulkConnectionPeer> BulkPeers => _peers.Values.OfType<BulkConnectionPeer>();
 
     /// <param name="outbox">Has what this worker sends. The actor disposes of it.</param>
     /// <param name="replies">Receives the replies to this worker's calls.</param>
@@ -119,7 +116,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         _outbox.Dispose();
         _backlogSent?.TrySetResult();
-        foreach (var peer in BulkPeers)
+        foreach (var peer in _peers.Values)
             peer.Close();
         Context.System.EventStream.Unsubscribe(Self);
         _cluster.Unsubscribe(Self);
@@ -162,7 +159,6 @@ internal sealed class RoomLinkActor : UntypedActor
                 Change(changed.Member, peer => peer.IsUp = changed.Member.Status == MemberStatus.Up);
                 if (changed is ClusterEvent.MemberRemoved removed)
                     Remove(removed);
-                _hasOwnConnections = BulkPeers.Any();
                 break;
             case ClusterEvent.ReachabilityEvent changed:
                 Change(changed.Member, peer => peer.IsReachable = changed is ClusterEvent.ReachableMember);
@@ -184,7 +180,7 @@ internal sealed class RoomLinkActor : UntypedActor
                 break;
         }
 
-        if (_backlogSent is not null && !BulkPeers.Any(peer => peer.IsReachable && peer.HasAwaitedBacklog))
+        if (_backlogSent is not null && !_peers.Values.Any(peer => peer.IsReachable && peer.HasAwaitedBacklog))
         {
             _backlogSent.TrySetResult();
             _backlogSent = null;
@@ -203,28 +199,28 @@ internal sealed class RoomLinkActor : UntypedActor
             foreach (var each in _peers.Values)
                 each.Link.Tell(new RoomLinkBatch([]), Self);
         }
-        else if (change is not AssociatedEvent && peer is BulkConnectionPeer bulk)
+        else if (change is not AssociatedEvent)
         {
-            bulk.DistrustConnection();
+            peer.DistrustConnection();
         }
     }
 
     private void HandleOwnConnection(BulkEvent change)
     {
-        if (_peers.GetValueOrDefault(change.Peer) is not BulkConnectionPeer peer)
+        if (!_peers.TryGetValue(change.Peer, out var peer))
             (change as BulkEvent.Opened)?.Connection.Close();
         else if (peer.Handle(change))
             _losses.NoteEarlierLoss();
     }
 
-    private void Redial(Address address)
+    private void Redial(BulkConnectionPeer peer)
     {
-        if (_peers.GetValueOrDefault(address) is not BulkConnectionPeer peer)
+        if (!_peers.ContainsValue(peer))
             return;
         if (peer is { Refusals: > RefusalsOfLostWorker, IsUp: true, IsReachable: true })
         {
             const string Line = "Cannot open the connection for room calls to {Remote}: {Reason}. Check that its akkaPort accepts new connections";
-            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room dial", Line, address, peer.Problem);
+            LogThrottle.Of(Context.System).Log(_log, LogLevel.WarningLevel, "room dial", Line, peer.Address, peer.Problem);
         }
 
         peer.Dial();
@@ -247,7 +243,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         TakeItems();
         SendBatches();
-        foreach (var peer in BulkPeers)
+        foreach (var peer in _peers.Values)
             peer.AwaitBacklog();
     }
 
@@ -270,13 +266,13 @@ internal sealed class RoomLinkActor : UntypedActor
             Send(home, request);
         else if (_isLeaving)
             Refuse(request, RoomStatus.Refused, "this worker is shutting down, and no other worker runs rooms");
-        else if (request.ReplyTo is null || _region is null || !_hasOwnConnections || !_unplaced!.TryHold(shard, request))
+        else if (request.ReplyTo is null || _region is null || _unplaced is null || _peers.Count == 0 || !_unplaced.TryHold(shard, request))
             Deliver(new RoutedRequest(request, request.ReplyTo is null ? null : _cluster.SelfAddress));
     }
 
     private void Send(RoomLinkPeer peer, RoomRequest request)
     {
-        if (request.IsResend && peer is BulkConnectionPeer bulk && bulk.Holds(request.Id))
+        if (request.IsResend && peer.Holds(request.Id))
             request.ReplyTo?.OnReply(RoomReply.Of(request, RoomStatus.InProgress));
         else
             Add(peer, new RoomLinkOutbox.Item(request, null, null));
@@ -340,11 +336,11 @@ internal sealed class RoomLinkActor : UntypedActor
                 }
                 else if (item is RoomCodec.Announcement announced)
                 {
-                    (peer as BulkConnectionPeer)?.NoteAnnounced(announced.Call);
+                    peer?.NoteAnnounced(announced.Call);
                 }
                 else if (item is RoomCodec.LossReport)
                 {
-                    (peer as BulkConnectionPeer)?.NoteLostReplies();
+                    peer?.NoteLostReplies();
                     _losses.NoteEarlierLoss();
                 }
             }
@@ -382,7 +378,7 @@ internal sealed class RoomLinkActor : UntypedActor
     private RoomLinkPeer NewPeer(Member member)
     {
         var link = Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name);
-        if (_connections is null || !member.HasRole(ConnectionRole))
+        if (_connections is null)
             return new AkkaRemotePeer(link, Self);
         var peer = new BulkConnectionPeer(member.Address, link, Self, _connections);
         if (member.Status != MemberStatus.Removed)
@@ -394,7 +390,7 @@ internal sealed class RoomLinkActor : UntypedActor
     {
         if (!_peers.Remove(removed.Member.Address, out var gone))
             return;
-        (gone as BulkConnectionPeer)?.Close();
+        gone.Close();
         if (!gone.IsReachable || removed.PreviousStatus == MemberStatus.Down)
             _onWorkerLost();
     }

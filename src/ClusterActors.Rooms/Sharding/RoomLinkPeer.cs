@@ -1,10 +1,12 @@
 using System.Buffers;
 using Akka.Actor;
+using ClusterActors.Membership.Remote;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Sharding;
 
 /// <summary>Another worker with rooms, and the batch of requests and replies for it. It belongs to a <see cref="RoomLinkActor"/>.</summary>
+/// <remarks>The virtual members concern a queue and a connection of the peer's own. A peer that has neither keeps their defaults.</remarks>
 /// <param name="link">The worker's link actor.</param>
 internal abstract class RoomLinkPeer(ICanTell link)
 {
@@ -23,11 +25,46 @@ internal abstract class RoomLinkPeer(ICanTell link)
 
     public bool IsReachable { get; set; } = true;
 
+    /// <summary>Whether an item from before <see cref="AwaitBacklog"/> is still waiting.</summary>
+    public virtual bool HasAwaitedBacklog => false;
+
     /// <summary>Takes an item. Call <see cref="Flush"/> afterwards.</summary>
     public abstract void Add(in RoomLinkOutbox.Item item);
 
     /// <summary>Sends what it can.</summary>
     public abstract void Flush();
+
+    /// <inheritdoc cref="RoomLinkQueue.Holds"/>
+    public virtual bool Holds(RoomCallId call) => false;
+
+    /// <summary>Marks the items that are waiting now, for <see cref="HasAwaitedBacklog"/>.</summary>
+    public virtual void AwaitBacklog()
+    {
+    }
+
+    /// <summary>Notes that the reply to a call of this worker waits in the other one's queue.</summary>
+    public virtual void NoteAnnounced(RoomCallId call)
+    {
+    }
+
+    /// <summary>Notes that the replies which the worker has announced so far may be lost.</summary>
+    public virtual void NoteLostReplies()
+    {
+    }
+
+    /// <summary>Handles an event of the connection to the worker.</summary>
+    /// <returns>Whether this worker's requests or their replies may have been lost.</returns>
+    public virtual bool Handle(BulkEvent change) => false;
+
+    /// <summary>Replaces the connection after a failure of Akka.Remote, unless it has just opened. TCP can take minutes to retransmit.</summary>
+    public virtual void DistrustConnection()
+    {
+    }
+
+    /// <summary>Closes the connection to a worker that has left, and lets the waiting calls try another one.</summary>
+    public virtual void Close()
+    {
+    }
 
     protected abstract void Transmit(byte[] batch);
 

@@ -26,7 +26,7 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         akka {
           loglevel = OFF, stdout-loglevel = OFF, actor.provider = cluster
           remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 }
-          cluster.roles = ["{{ShardedRooms.Role}}", "{{RoomLinkActor.Role}}"]
+          cluster.roles = ["{{ShardedRooms.Role}}"]
           cluster { gossip-interval = 50ms, leader-actions-interval = 50ms, periodic-tasks-initial-delay = 10ms }
           cluster.failure-detector.acceptable-heartbeat-pause = 5m
           coordinated-shutdown { run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }
@@ -172,18 +172,6 @@ public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTar
         Assert.Empty(RoomCodec.Read(report.Bytes, null));
         Assert.True(await IsEvidenceAsync(() => _link.Tell(report, _peer)));
         Assert.False(_losses.MayHaveLost(Room, _clock.Uptime + 1));
-    }
-
-    [Fact]
-    public async Task Any_call_may_be_lost_until_the_last_worker_of_an_older_version_has_left()
-    {
-        using var older = ActorSystem.Create("fleet", ConfigurationFactory.ParseString($"akka.cluster.roles = [\"{ShardedRooms.Role}\"]").WithFallback(Member));
-        await Cluster.Get(older).JoinAsync(Cluster.Get(Sys).SelfAddress).WaitAsync(Eventually.Limit);
-        await Eventually.HoldsAsync(() => _losses.MayHaveLost(Room, long.MaxValue), "future attempts count as possibly lost");
-
-        Cluster.Get(older).Leave(Cluster.Get(older).SelfAddress);
-
-        await Eventually.HoldsAsync(() => !_losses.MayHaveLost(Room, long.MaxValue), "a resend needs evidence again");
     }
 
     [Fact]

@@ -23,8 +23,8 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
 /// <summary>
-/// Takes a link through random events, and compares what it sends with a recording. The test plays the transport, the region and two workers:
-/// "new" accepts a connection for calls, and "old" has version 0.13.
+/// Takes a link through random events, and compares what it sends with a recording. The test plays the transport, the region and the worker
+/// "new". In a fleet without a secret, it also plays the worker "old".
 /// </summary>
 public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransport, IRoomReplyTarget
 {
@@ -58,7 +58,7 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
         """);
 
     private static readonly RoomKey Room = new("counter", "1");
-    private static readonly Member New = MemberOf("new", ShardedRooms.Role, RoomLinkActor.Role, RoomLinkActor.ConnectionRole);
+    private static readonly Member New = MemberOf("new", ShardedRooms.Role);
     private static readonly Member Old = MemberOf("old", ShardedRooms.Role);
 
     private readonly ConcurrentQueue<string> _trace = new();
@@ -128,15 +128,16 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
             MaxQueuedBytes = 4 * Large,
         };
         _outbox = new RoomLinkOutbox(new Beat(_time, () => TimeSpan.Zero), _time);
+        var hasSecret = seed % 6 != 5;
         _trace.Enqueue($"script {seed}");
-        _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, losses, () => Note("reports a lost worker"), seed % 6 == 5 ? null : connections));
+        _link = Sys.ActorOf(RoomLinkActor.Props(_outbox, this, _ => false, losses, () => Note("reports a lost worker"), hasSecret ? connections : null));
         _link.Tell(new RoomLinkActor.UseRegion(new Recorder(TestActor.Path, message =>
         {
             _atRegion.Enqueue((RoutedRequest)message);
             Note($"passes to the region: {Describe(((RoutedRequest)message).Request)}");
         })));
         _members.Clear();
-        foreach (var member in seed % 3 == 2 ? [New, Old] : (Member[])[New])
+        foreach (var member in hasSecret ? [New] : (Member[])[New, Old])
         {
             _members.Add(member);
             _link.Tell(new ClusterEvent.MemberUp(member));
