@@ -47,14 +47,10 @@
           href: develop/blazor-and-react.md
         - name: Storing data
           href: develop/fleet-store.md
-        - name: Health, keys, cache and telemetry
-          href: develop/platform.md
         - name: Push from a backend
           href: develop/push.md
         - name: Run, debug and test
           href: develop/testing.md
-        - name: Hubs on the built-in transport
-          href: develop/own-transport.md
         - name: Akka.NET
           href: develop/akka.md
         - name: Coming from Orleans
@@ -105,8 +101,6 @@
           href: operate/proxies.md
         - name: Monitor
           href: operate/monitor.md
-        - name: Dashboard
-          href: operate/dashboard.md
         - name: Operate rooms
           href: operate/rooms.md
         - name: Operate jobs and schedules

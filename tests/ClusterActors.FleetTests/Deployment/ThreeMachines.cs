@@ -2,11 +2,10 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Security.Cryptography;
-using ClusterActors.Node.Tests.Manual;
 
 namespace ClusterActors.FleetTests.Deployment;
 
-/// <summary>The sample WebShop three times behind a load balancer, with the settings and the configuration of the manual.</summary>
+/// <summary>The sample WebShop three times behind a load balancer, with the unit and the proxy configurations in deploy/.</summary>
 /// <remarks>
 /// Machine 10.0.0.N serves HTTP at 127.0.0.N. A node on loopback opens its cluster ports at 127.0.0.1 only, so those differ by port.
 /// </remarks>
@@ -34,8 +33,6 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     public string Site => $"https://{Name}:{_sitePort}";
 
     public string Output => string.Join('\n', _output);
-
-    private static ManualPage Manual => ManualPage.At("docs/operate/three-machines.md");
 
     /// <summary>The folder of the published application.</summary>
     private static string Application => Published.Value.Result;
@@ -67,7 +64,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
     /// <summary>Starts an instance as the unit would, and waits for its health check.</summary>
     public async Task StartAsync(int machine)
     {
-        var unit = Manual.Examples("ini").Single().Code.Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
+        var unit = Shipped("systemd/webshop@.service").Split('\n').Select(line => line.Split('=', 2)).ToLookup(line => line[0], line => line[^1]);
         string[] call =
         [
             .. unit["Environment"].Select(variable => OnLoopback(variable.Replace("%i", NodeOf(machine), StringComparison.Ordinal))),
@@ -152,6 +149,8 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         _files.Dispose();
     }
 
+    private static string Shipped(string file) => File.ReadAllText(Path.Combine(Repository.Root, "deploy", file)).ReplaceLineEndings("\n");
+
     private Process Run(string label, string program, string folder, params string[] arguments)
     {
         var process = Tools.Start(program, folder, arguments);
@@ -183,7 +182,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
         _files.Write("shop.key", TestAuthority.KeyOf(certificate));
     }
 
-    private string HaProxy() => $"global\n    maxconn 100\n{OnLoopback(Manual.Examples("haproxy").Single().Code)}\n";
+    private string HaProxy() => $"global\n    maxconn 100\n{OnLoopback(Shipped("haproxy/webshop.cfg"))}\n";
 
     private string Nginx() => $$"""
         daemon off;
@@ -195,7 +194,7 @@ internal sealed class ThreeMachines(string balancer) : IAsyncDisposable
           access_log off;
           client_body_temp_path body;
           proxy_temp_path proxy;
-          {{OnLoopback(Manual.Examples("nginx").Single().Code)}}
+          {{OnLoopback(Shipped("nginx/webshop.conf"))}}
         }
         """;
 }

@@ -21,7 +21,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
     }
 
     [SkippableTheory]
-    [InlineData(true)] // the location block of docs/operate/dashboard.md
+    [InlineData(true)] // the location block of deploy/nginx/dashboard.conf
     public async Task An_operator_signs_in_sees_events_and_drains_a_worker(bool isDocumented)
     {
         Skip.IfNot(Browser.IsThere && Tools.Has("nginx"), "needs chromium and nginx");
@@ -31,7 +31,7 @@ public sealed partial class PageBehindProxySpecs : IDisposable
             $"security.secretFile=\"{_files.Write("secret", Secret)}\"", "security.trustedProxies=[127.0.0.1 x-forwarded-for]", "security.anonymousView=on");
         await Fleet.SeesAsync(node.Manager, "first", ServerState.Up);
         var location = isDocumented
-            ? DocumentedLocation().Match(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "docs/operate/dashboard.md"))).Value
+            ? DocumentedLocation().Match(await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy/nginx/dashboard.conf"))).Value
             : "location /fleet/ { proxy_pass http://127.0.0.1:9280/; }";
         var configuration = Nginx(port, location.Replace(":9280", $":{http}", StringComparison.Ordinal));
         using var proxy = Tools.Start("nginx", _files.Root, "-p", _files.Root, "-c", _files.Write("nginx.conf", configuration));
