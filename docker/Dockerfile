@@ -1,4 +1,4 @@
-# One image for all roles. Environment variables select the role (docs/operate/service.md).
+# One image for all roles. Environment variables select the role (see README.md here).
 # Build from the root of the repository: docker build -f docker/Dockerfile -t clusteractors .
 
 # Only the project files, so that the restore below stays cached when the code changes.

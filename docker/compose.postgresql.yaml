@@ -10,7 +10,7 @@
 # Each instance publishes one client port from 9090 to 9099, and one dashboard port from 9280 to 9289. "docker compose ps" shows which.
 # A client can connect to any instance. All data is in the volume of the database.
 # The client ports are published on loopback only, because OPEN_DATA lets every client use the data. Remove it before you publish
-# them to other machines, as docs/operate/service.md describes.
+# them to other machines, as README.md describes.
 name: clusteractors-postgresql
 
 services:

@@ -4,14 +4,14 @@
 #   docker compose -f docker/compose.yaml up --build
 # To show the fleet's status or send commands:
 #   docker compose -f docker/compose.yaml exec manager-1 clusteractors status
-# docs/operate/service.md shows how to upgrade the fleet and how to back it up.
+# README.md shows how to upgrade the fleet and how to back it up.
 # The dashboard is at http://127.0.0.1:9280/ and http://127.0.0.1:9281/. Sign in with the content of docker/fleet.secret.
 #
 # The fleet survives the loss of either manager, because worker-1 is the third voter (CLUSTERS_WITNESS). Votes are stored
 # in the volumes, so keep them (docker compose down without -v). A voter that loses its volume must be readmitted.
 #
 # The client ports are published on loopback only, because OPEN_DATA lets every client use the data. Remove it before you publish
-# them to other machines, as docs/operate/service.md describes. The cluster ports are not published, because all nodes share a network.
+# them to other machines, as README.md describes. The cluster ports are not published, because all nodes share a network.
 name: clusteractors
 
 x-node: &node

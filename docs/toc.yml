@@ -17,6 +17,8 @@
           href: start/console.zh.md
         - name: Install the program
           href: operate/service.md
+        - name: Containers
+          href: ../docker/README.md
         - name: Configure
           href: operate/configure.md
         - name: Handlers

@@ -5,6 +5,7 @@ metadata:
   name: shop-fleet
 spec:
   clusterIP: None
+  # No pod of a new fleet is ready until all three have met. Without this and "Parallel", the first would wait forever.
   publishNotReadyAddresses: true
   selector: { app: shop }
   ports:
@@ -16,6 +17,7 @@ kind: StatefulSet
 metadata:
   name: shop
 spec:
+  # These pods are the voters, so keep three. Scale with other pods.
   replicas: 3
   serviceName: shop-fleet
   podManagementPolicy: Parallel
@@ -26,6 +28,7 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
+      # The preStop pause, Kestrel's 30 s for open requests, and 45 s for the handover. An earlier kill counts as a crash.
       terminationGracePeriodSeconds: 80
       topologySpreadConstraints:
         - maxSkew: 1
@@ -50,10 +53,12 @@ spec:
               value: shop-0.shop-fleet:9292,shop-1.shop-fleet:9292,shop-2.shop-fleet:9292
             - { name: ClusterActors__dataDirectory, value: /data }
             - { name: ClusterActors__security__secretFile, value: /etc/shop/fleet }
+          # A start can wait for the other pods.
           startupProbe:
             httpGet: { path: /alive, port: 8080 }
             periodSeconds: 2
             failureThreshold: 90
+          # Never use /health here. It also fails for causes that a restart does not fix, such as a missing majority.
           livenessProbe:
             httpGet: { path: /alive, port: 8080 }
             timeoutSeconds: 5
@@ -63,6 +68,7 @@ spec:
             periodSeconds: 3
             timeoutSeconds: 2
           lifecycle:
+            # Lets the pod's removal from the Service reach your Ingress.
             preStop:
               sleep: { seconds: 5 }
           resources:

@@ -14,6 +14,7 @@ spec:
     metadata:
       labels: { app: shop }
     spec:
+      # The preStop pause, Kestrel's 30 s for open requests, and 45 s for the handover. An earlier kill counts as a crash.
       terminationGracePeriodSeconds: 80
       topologySpreadConstraints:
         - maxSkew: 1
@@ -41,6 +42,7 @@ spec:
             httpGet: { path: /alive, port: 8080 }
             periodSeconds: 2
             failureThreshold: 90
+          # Never use /health here. It also fails for causes that a restart does not fix, such as a missing leader.
           livenessProbe:
             httpGet: { path: /alive, port: 8080 }
             timeoutSeconds: 5
@@ -50,6 +52,7 @@ spec:
             periodSeconds: 3
             timeoutSeconds: 2
           lifecycle:
+            # Lets the pod's removal from the Service reach your Ingress.
             preStop:
               sleep: { seconds: 5 }
           resources:
