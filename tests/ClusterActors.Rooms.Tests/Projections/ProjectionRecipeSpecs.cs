@@ -11,9 +11,9 @@ public sealed class ProjectionRecipeSpecs(PostgreSqlServer server) : IClassFixtu
     [Fact]
     public void The_tested_recipe_is_the_one_in_the_manual()
     {
-        var blocks = Resource("projections.md").Split("```csharp\n")[1..3].Select(rest => rest.Split("```")[0]);
+        var block = Resource("projections.md").Split("```csharp\n")[1].Split("```")[0];
 
-        Assert.EndsWith(string.Join('\n', blocks), Resource("ProjectionRecipe.cs"));
+        Assert.EndsWith(block, Resource("ProjectionRecipe.cs"));
     }
 
     [SkippableFact]
