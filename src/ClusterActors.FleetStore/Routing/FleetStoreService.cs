@@ -10,7 +10,7 @@ using ClusterActors.Replication.Sessions;
 namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The <see cref="IFleetStore"/> of a node. It checks arguments, and turns responses into results and exceptions.</summary>
-/// <remarks>The way of a write is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
+/// <remarks>The way of a write is in docs/contribute/source-map.md, "Paths through the code".</remarks>
 internal sealed class FleetStoreService(
     StoreRouter router, bool hasReservedKeys = false, bool failsFast = false, ReserveUse reserve = ReserveUse.None, bool borrows = false)
     : IFleetStore, IHasReservedKeys, IHasReserve, IBorrowsValues

@@ -11,8 +11,7 @@ public interface IRoomCall<TReply>;
 
 /// <summary>Marks a type as a call that only reads its room. Unless it has an idempotency key, it costs no write, even if it is sent again.</summary>
 /// <remarks>
-/// Access rules check it with <see cref="RoomAccess.Call"/>, and not with <see cref="RoomAccess.Read"/>. If a caller may not read its reply, refuse
-/// in the handler.
+/// Access rules must allow both <see cref="RoomAccess.Read"/> and <see cref="RoomAccess.Call"/>.
 /// <para>
 /// Its handler fails with an <see cref="InvalidOperationException"/> if it saves, deletes, sends, publishes, changes the history, alarms, timers or
 /// jobs, or makes a call that is not a query. If it changes the state in place, the query fails, and the change is undone.

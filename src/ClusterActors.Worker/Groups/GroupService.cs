@@ -16,7 +16,7 @@ namespace ClusterActors.Actors.Groups;
 /// <summary>
 /// The handler's access to the <see cref="GroupsActor"/>. Limits the memory of messages in flight. Thread-safe.
 /// </summary>
-/// <remarks>The way of a group message is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
+/// <remarks>The way of a group message is in docs/contribute/source-map.md, "Paths through the code".</remarks>
 /// <param name="groups">The actor.</param>
 /// <param name="settings">The actor's options.</param>
 /// <param name="order">Keeps direct sends in order with group messages.</param>
