@@ -2,6 +2,7 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Hosting;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -22,6 +23,7 @@ internal sealed class KestrelStartup(IServiceProvider services, KestrelHubs hubs
     public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
     {
         next(app);
+        TypesFile.CheckNotRequested(services);
         MapHubs();
     };
 

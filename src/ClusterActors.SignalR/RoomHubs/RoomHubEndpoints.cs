@@ -3,9 +3,6 @@ using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Routing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.RoomHubs;
 
@@ -23,6 +20,8 @@ public static class RoomHubEndpoints
     /// <param name="offer">Lists all that a page can reach.</param>
     /// <param name="typesFile">
     /// The file for the TypeScript types of the offers, relative to the content root. It is written in the Development environment, if it differs.
+    /// With the command-line argument <c>--room-types</c>, the first such call writes its file in any environment, and ends the process.
+    /// <c>--room-types=FILE</c> chooses the call with that <paramref name="typesFile"/>.
     /// </param>
     /// <param name="configureOptions">
     /// Sets the options of the connections, as for <c>MapHub</c>. <see cref="HttpConnectionDispatcherOptions.CloseOnAuthenticationExpiration"/> is on.
@@ -53,8 +52,8 @@ public static class RoomHubEndpoints
         var offers = new RoomOffers(services);
         offer(offers);
         offers.CheckComplete();
-        if (typesFile is not null && services.GetRequiredService<IHostEnvironment>() is var host && host.IsDevelopment())
-            WriteTypes(Path.GetFullPath(typesFile, host.ContentRootPath), offers.ToTypeScript(), services.GetRequiredService<ILogger<RoomHub>>());
+        if (typesFile is not null)
+            TypesFile.Update(typesFile, offers, services);
         var hub = endpoints.MapHub<THub>(pattern, options =>
         {
             options.CloseOnAuthenticationExpiration = true;
@@ -62,37 +61,5 @@ public static class RoomHubEndpoints
         });
         hub.Finally(endpoint => HubPolicies.Apply(endpoint, offers, services));
         return hub.WithMetadata(offers);
-    }
-
-    private static void WriteTypes(string path, string types, ILogger log)
-    {
-        try
-        {
-            // Git may have changed the line endings.
-            var existing = File.Exists(path) ? File.ReadAllText(path).ReplaceLineEndings("\n") : "";
-            if (existing == types)
-                return;
-            if (existing.Length > 0 && !existing.Contains(TypeScriptPrinter.Header, StringComparison.Ordinal))
-                throw new InvalidOperationException($"MapRoomHub has not generated the file {path}, and does not replace it. Pass another typesFile.");
-
-            // Several instances can start together, and none may see half a file.
-            var draft = $"{path}.{Guid.NewGuid():N}.tmp";
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            try
-            {
-                File.WriteAllText(draft, types);
-                File.Move(draft, path, overwrite: true);
-            }
-            finally
-            {
-                File.Delete(draft);
-            }
-
-            log.LogInformation("Wrote the types of the offered rooms to {Path}", path);
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            log.LogWarning("Cannot write the types of the offered rooms to {Path}, so that file may be out of date: {Reason}", path, failure.Message);
-        }
     }
 }
