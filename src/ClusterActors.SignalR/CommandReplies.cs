@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using Microsoft.AspNetCore.SignalR;
@@ -29,6 +30,10 @@ internal static partial class CommandReplies
     /// <param name="isProven">Whether it is proven that this attempt has changed no room.</param>
     public static string Refusal(string reason, string? code, bool isProven) =>
         isProven ? $"{PrefixWithProof}{reason} ({code})" : $"{Prefix}{reason} ({code}{Effects})";
+
+    /// <summary>Returns the error for a refused stream. Empty parentheses keep a client from taking the end of a reason for a code.</summary>
+    public static string StreamRefusal(RoomException refusal) =>
+        refusal.Code is null && EndsWithCode().IsMatch(refusal.Message) ? $"{refusal.Message} ()" : ClientRefusal.TextOf(refusal);
 
     /// <summary>Returns the exception for a refusal that proves nothing. A code in parentheses at the end of its text overrides the given one.</summary>
     public static HubException WithoutProof(string text, Exception cause, string? code = null) =>

@@ -1,7 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR;
 
@@ -17,6 +19,9 @@ namespace ClusterActors.SignalR;
 internal static partial class CommandUsers
 {
     public const string Method = "ClusterActors.User";
+
+    /// <summary>Returns the user of a connection for <see cref="TagOf"/>. The same user in another tenant would reach other rooms, so it differs.</summary>
+    public static string UserOf(HubCallerContext connection) => connection.UserIdentifier + connection.Features.Get<RoomOffers>()?.TenantsOf(connection);
 
     /// <summary>Returns the tag of a user. All instances must agree on it, so it must never change.</summary>
     public static string TagOf(string? user) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user ?? "")), 0, 8);

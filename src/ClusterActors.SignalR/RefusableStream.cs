@@ -1,5 +1,6 @@
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.SignalR;
 
@@ -24,6 +25,17 @@ internal sealed class RefusableStream(string invocationId, StreamLimit limit) : 
 
     public RoomException? Refusal { get; set; }
 
+    /// <summary>The code that follows SignalR's text for a room's failure, whose own message is not meant for clients.</summary>
+    public string? FailureCode { get; private set; }
+
+    public void NoteFailure(Exception failure) => FailureCode = (failure as RoomException)?.Error switch
+    {
+        null => null,
+        RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable or RoomError.Unknown => "unavailable",
+        RoomError.TooLarge => InvalidInput.TooLarge,
+        _ => "failed",
+    };
+
     /// <inheritdoc cref="StreamLimit.Open"/>
     public void Open() => limit.Open(this);
 
@@ -31,10 +43,10 @@ internal sealed class RefusableStream(string invocationId, StreamLimit limit) : 
 
     protected override bool OnFailure(Exception failure, bool isCanceled)
     {
-        if (ClientRefusal.OfStream(failure) is not { } refusal)
-            return false;
-        Refusal = refusal;
-        return true;
+        Refusal = ClientRefusal.OfStream(failure);
+        if (Refusal is null)
+            NoteFailure(failure);
+        return Refusal is not null;
     }
 
     protected override void OnEnd(bool isCanceled) => Close();

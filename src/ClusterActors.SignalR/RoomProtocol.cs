@@ -109,7 +109,7 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
         {
             _ when RoomRefusals.ErrorFor(message) is { } error => (inner, error),
             CompletionMessage { Error: not null, InvocationId: { } id } when id == _userStream && Context is { } context =>
-                (inner, new StreamItemMessage(id, CommandUsers.TagOf(context.UserIdentifier))),
+                (inner, new StreamItemMessage(id, CommandUsers.TagOf(CommandUsers.UserOf(context)))),
             _ when inner is JsonHubProtocol => (inner, message),
             StreamItemMessage { Item: RoomChange } => (forJson, message),
             StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.NeedsSystemJson(item.GetType()) =>

@@ -23,7 +23,10 @@ internal sealed class RoomRefusals : IHubFilter
         CompletionMessage { Result: Refusal refusal, InvocationId: { } id } => CompletionMessage.WithError(id, refusal.Text),
         CompletionMessage { HasResult: false, Error: null, InvocationId: { } id }
             when RefusableStream.Current is { Refusal: { } refusal } stream && stream.InvocationId == id =>
-            CompletionMessage.WithError(id, ClientRefusal.TextOf(refusal)),
+            CompletionMessage.WithError(id, CommandReplies.StreamRefusal(refusal)),
+        CompletionMessage { Error: { } error, InvocationId: { } id }
+            when RefusableStream.Current is { FailureCode: { } code } stream && stream.InvocationId == id =>
+            CompletionMessage.WithError(id, $"{error} ({code})"),
 
         // Clients take these words of SignalR for a proof, but an authorization policy can have called a room.
         CompletionMessage { Error: { } error, InvocationId: { } id }
@@ -66,7 +69,7 @@ internal sealed class RoomRefusals : IHubFilter
         var calls = CommandScope.Current ?? CommandScope.Enter();
         try
         {
-            CommandUsers.Check(key, call.Context.UserIdentifier);
+            CommandUsers.Check(key, CommandUsers.UserOf(call.Context));
             return await next(call).ConfigureAwait(false);
         }
         catch (Exception failure) when ((ClientRefusal.Of(failure) ?? CommandReplies.FinalRefusalOf(failure)) is { } refusal)
@@ -112,6 +115,11 @@ internal sealed class RoomRefusals : IHubFilter
                 throw new HubException(ClientRefusal.TextOf(refusal), failure);
             stream.Refusal = refusal;
             return wrap(stream, null);
+        }
+        catch (RoomException failure)
+        {
+            stream?.NoteFailure(failure);
+            throw;
         }
         finally
         {

@@ -112,7 +112,7 @@ public class RefusalSpecs
 
         AssertNoFailureIsLogged(setup);
         await using var client = await HubClient.ConnectAsync($"{setup.Url}/doors");
-        Assert.Equal("0 An error occurred on the server while streaming results.", await ReadAsync(client, "CountUntilFailure"));
+        Assert.Equal("0 An error occurred on the server while streaming results. (failed)", await ReadAsync(client, "CountUntilFailure"));
         await CheckStopAsync($"{setup.Url}/doors", host, setup);
     }
 

@@ -68,10 +68,12 @@ internal static class JsonParts
             : contract;
 
     /// <summary>Returns the contract of a part. A nullable struct and an option of F# have the JSON of their value.</summary>
-    public static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) =>
-        Nullable.GetUnderlyingType(type) is not null || type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" }
-            ? ContractOf(type.GenericTypeArguments[0], sibling)
-            : sibling.Options.GetTypeInfo(type);
+    public static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) => Nullable.GetUnderlyingType(type) is not null || IsOption(type)
+        ? ContractOf(type.GenericTypeArguments[0], sibling)
+        : sibling.Options.GetTypeInfo(type);
+
+    /// <summary>Whether a type is an option of F#, whose JSON is null or that of its value.</summary>
+    public static bool IsOption(Type type) => type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" };
 
     private static IEnumerable<JsonPart> MembersOf(JsonObject members, JsonTypeInfo contract)
     {

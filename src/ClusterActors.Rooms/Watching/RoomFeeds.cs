@@ -84,6 +84,10 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     public IAsyncEnumerable<TopicVersion> WatchHeadsAsync(RoomKey room, ReadRight? right, Watcher watcher, CancellationToken cancellation) =>
         WatchAsync(room, Topics.History, right, watcher, static (_, version) => version, cancellation);
 
+    /// <summary>Gives an item once a user may read a room that has rules. It throws if that right is denied or lost.</summary>
+    public IAsyncEnumerable<TopicVersion> WatchRightAsync(RoomKey room, string? user, CancellationToken cancellation) =>
+        WatchAsync(room, Topics.OfRight(user), right: null, new Watcher(resumesInline: false), static (_, version) => version, cancellation);
+
     public void Dispose()
     {
         _actor.TrySetResult(ActorRefs.Nobody);

@@ -14,6 +14,10 @@ internal sealed class HubGroupNames(string path)
     /// <summary>The group of all connections.</summary>
     public string All { get; } = Fit($"$hubs{path}");
 
+    /// <summary>Returns the group of the pages that are present in a room, through any hub. No hub's own group can have that name.</summary>
+    /// <param name="room">The room's <see cref="Rooms.IRoomRef.Group"/>.</param>
+    public static string OfPresence(string room) => Fit($"$hubs presence {room}");
+
     public string OfGroup(string groupName) => Fit(_groupPrefix + (groupName ?? throw new ArgumentNullException(nameof(groupName))));
 
     public string OfUser(string userId) => Fit(_userPrefix + (userId ?? throw new ArgumentNullException(nameof(userId))));

@@ -58,7 +58,7 @@ internal static class HubPolicies
         // An application's own provider can create policies when they are used. Each use checks them again.
         if (provider.GetType() != typeof(DefaultAuthorizationPolicyProvider))
             return;
-        foreach (var offer in offers.Rooms.Values.SelectMany(room => room.Calls.Values.Concat<Offer?>([room.View, room.History])).OfType<Offer>())
+        foreach (var offer in offers.Rooms.Values.SelectMany(room => room.Offers))
             await CheckSchemesAsync(offer, metadata, services).ConfigureAwait(false);
     }
 

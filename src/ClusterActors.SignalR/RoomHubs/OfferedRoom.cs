@@ -13,13 +13,19 @@ internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IR
 {
     public string Name => Class.Name;
 
+    public bool HasRules => Class.Type.IsAssignableTo(typeof(IRoomAccess));
+
     public Dictionary<string, OfferedCall> Calls { get; } = new(StringComparer.Ordinal);
 
     public OfferedView? View { get; set; }
 
     public OfferedHistory? History { get; set; }
 
-    public bool IsEmpty => Calls.Count == 0 && View is null && History is null;
+    public OfferedOlder? Older { get; set; }
+
+    public OfferedPresence? Presence { get; set; }
+
+    public IEnumerable<Offer> Offers => Calls.Values.Concat<Offer?>([View, History, Older, Presence]).OfType<Offer>();
 }
 
 /// <summary>One thing that a page can do with a room.</summary>
@@ -39,3 +45,11 @@ internal sealed record OfferedView(string Name, string? Policy, AnnotatedType Ty
 internal sealed record OfferedHistory(
     string Name, string? Policy, AnnotatedType Entry, Func<IRoomRef, long, CancellationToken, IAsyncEnumerable<HistoryChange<JsonElement>>> Open)
     : Offer(Name, Policy);
+
+/// <summary>The older entries of a history. <c>Read</c> takes the number before which they are, and their maximum count.</summary>
+internal sealed record OfferedOlder(
+    string Name, string? Policy, Func<IRoomRef, long?, int, CancellationToken, IAsyncEnumerable<HistoryChange<JsonElement>>> Read)
+    : Offer(Name, Policy);
+
+/// <summary>The users who are present.</summary>
+internal sealed record OfferedPresence(string Name, string? Policy) : Offer(Name, Policy);

@@ -14,6 +14,6 @@ public sealed class PageCaller(string? user, ClaimsPrincipal principal, string r
     /// <summary>The claims with which the user has connected.</summary>
     public ClaimsPrincipal Principal { get; } = principal;
 
-    /// <summary>The id of the room.</summary>
+    /// <summary>The id of the room, with the tenant of <see cref="RoomIds.Under"/>.</summary>
     public string RoomId { get; } = roomId;
 }

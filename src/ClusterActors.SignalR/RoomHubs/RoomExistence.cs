@@ -11,7 +11,7 @@ internal static class RoomExistence
     /// <summary>Returns the reference for a call, which the room itself refuses if it does not exist.</summary>
     public static async ValueTask<IRoomRef> ForCallAsync(this OfferedRoom offered, IRoomRef room, CancellationToken cancellation)
     {
-        if (offered.Ids == RoomIds.Existing && room is RoomRef own)
+        if (offered.Ids.MustExist && room is RoomRef own)
             return own.OnlyIfExists();
 
         // An application's decorator of IRooms can return references of its own.
@@ -22,10 +22,10 @@ internal static class RoomExistence
     /// <summary>Throws the refusal for a room that must exist and does not.</summary>
     public static async ValueTask RequireAsync(this OfferedRoom offered, IRoomRef room, RoomAccess access, CancellationToken cancellation)
     {
-        if (offered.Ids != RoomIds.Existing)
+        if (!offered.Ids.MustExist)
             return;
         var exists = access == RoomAccess.Read && room is RoomRef own ? own.ExistsForWatchAsync(cancellation) : room.ExistsAsync(cancellation);
         if (!await exists.ConfigureAwait(false))
-            throw ExistingRooms.Missing(offered.Class.Type.IsAssignableTo(typeof(IRoomAccess)), access);
+            throw ExistingRooms.Missing(offered.HasRules, access);
     }
 }

@@ -4,6 +4,8 @@ using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.History;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.SignalR;
 using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Http;
@@ -15,7 +17,7 @@ namespace ClusterActors.RoomHubs;
 /// <summary>The hub of <see cref="RoomHubEndpoints.MapRoomHub"/>. Derive from it to add methods of your own to the same connection.</summary>
 /// <remarks>
 /// It accepts only the JSON protocol. As in any hub, SignalR runs the calls of one connection in order, so a slow room delays that page's
-/// calls to other rooms. Hub filters see the methods <c>ClusterActors.Call</c>, <c>ClusterActors.Watch</c> and <c>ClusterActors.Follow</c>.
+/// calls to other rooms. Hub filters see methods whose names begin with <c>ClusterActors.</c>, such as <c>ClusterActors.Call</c>.
 /// </remarks>
 public class RoomHub : Hub
 {
@@ -69,6 +71,35 @@ public class RoomHub : Hub
         return new OfferPolicy(history, Context, room.Id).Guard(changes, services);
     }
 
+    /// <summary>Serves the function <c>older</c> of a page. It is a stream, so that it does not hold up the page's calls.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Older")]
+    public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ReadOlderEntriesOfRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, long? before, int limit, CancellationToken cancellation)
+    {
+        var offered = RoomOf(type);
+        var older = offered.Older ?? throw NotOffered($"the history of the room {type}");
+        var (room, _) = await AdmitAsync(services, offered, id, older).ConfigureAwait(false);
+        InvalidInput.CheckRange(before ?? 0, min: 0, name: nameof(before));
+        InvalidInput.CheckRange(limit, min: 1, HistoryReader.MaxLimit);
+        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
+        return new OfferPolicy(older, Context, room.Id).Guard(older.Read(room, before, limit, cancellation), services);
+    }
+
+    /// <summary>Serves the function <c>presence</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Presence")]
+    public async Task<IAsyncEnumerable<JsonElement>> WatchPresenceInRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation)
+    {
+        var offered = RoomOf(type);
+        var presence = offered.Presence ?? throw NotOffered($"the presence of the room {type}");
+        var (room, _) = await AdmitAsync(services, offered, id, presence).ConfigureAwait(false);
+        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
+        var changes = Context.Features.Get<PagePresence>()!.WatchAsync(offered, room, services, cancellation);
+        return new OfferPolicy(presence, Context, room.Id).Guard(changes, services);
+    }
+
     internal static RoomException Refusal(string reason, string code) => new(RoomError.Refused, reason) { Code = code };
 
     /// <summary>Checks a new connection, and gives it its endpoint and offers. The request may end before the connection does.</summary>
@@ -78,6 +109,8 @@ public class RoomHub : Hub
         Context.Features.Set(endpoint);
         Context.Features.Set(endpoint?.Metadata.GetMetadata<RoomOffers>()
             ?? throw new InvalidOperationException($"The hub {GetType().Name} has no offers. Map it with app.MapRoomHub<{GetType().Name}>."));
+        if (Offers.Rooms.Values.Any(room => room.Presence is not null))
+            Context.Features.Set(new PagePresence(Context));
         if (protocol is not (null or "json"))
             throw new HubException($"This hub supports only the JSON protocol, and the client uses {protocol}. Remove withHubProtocol from the client.");
     }
@@ -90,6 +123,8 @@ public class RoomHub : Hub
         {
             nameof(WatchRoomAsync) => room?.View,
             nameof(FollowRoomAsync) => room?.History,
+            nameof(ReadOlderEntriesOfRoomAsync) => room?.Older,
+            nameof(WatchPresenceInRoomAsync) => room?.Presence,
             _ => room?.Calls.GetValueOrDefault(arguments[3] as string ?? ""),
         };
     }
@@ -106,12 +141,13 @@ public class RoomHub : Hub
 
         if (Context.UserIdentifier is null && Context.Features.Get<UnnamedUser>() is { } unnamed)
             throw unnamed.Refuse();
-        var room = offered.Get(offered.Ids == RoomIds.Own ? OwnId(id) : id!).As(Context.UserIdentifier);
+        var name = offered.Ids.IsOwn ? OwnId(id) : id!;
+        var room = offered.Get(offered.Ids.RoomIdOf(name, Context)).As(Context.UserIdentifier);
         var caller = new PageCaller(Context.UserIdentifier, Context.User!, room.Id);
 
         // The policy comes first, so that a user who does not meet it cannot find out which rooms exist.
         await new OfferPolicy(offer, Context, room.Id).CheckAsync(services).ConfigureAwait(false);
-        return offered.Ids.Listed?.Contains(room.Id) ?? true ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
+        return offered.Ids.Listed?.Contains(name) ?? true ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
     }
 
     private string OwnId(string? id)

@@ -91,7 +91,7 @@ public sealed class RoomOffer
         return this;
     }
 
-    /// <summary>Lets a page follow the room's history, including the entries that are replaced or erased.</summary>
+    /// <summary>Lets a page follow the room's history, including the entries that are replaced or erased, and read older entries.</summary>
     /// <typeparam name="TEntry">The type of the entries. For several kinds of entries, name their abstract base class.</typeparam>
     /// <param name="policy">An authorization policy that the user must meet while the stream lasts. Its resource is the <see cref="PageCaller"/>.</param>
     /// <exception cref="InvalidOperationException">The history is offered already, or the policy is unknown.</exception>
@@ -104,6 +104,25 @@ public sealed class RoomOffer
             policy,
             AnnotatedType.Of(typeof(TEntry), mayBeNull: true) with { IsNullable = false },
             (room, after, cancellation) => WriteAsync(room.WatchHistoryChangesAsync<TEntry>(after, cancellation), cancellation));
+        _room.Older = new OfferedOlder(
+            $"{_room.Name}.older",
+            policy,
+            (room, before, limit, cancellation) => WriteAsync(OlderEntries.ReadAsync<TEntry>(room, before, limit, cancellation), cancellation));
+        return this;
+    }
+
+    /// <summary>Lets a page watch which signed-in users are present. A user is present while one of that user's pages watches this.</summary>
+    /// <remarks>
+    /// It needs <see cref="RoomAccess.Read"/>, and ends when the user loses that right. Pages receive each user's identifier. Nothing is saved.
+    /// The users of an instance that has died leave within about 15 seconds. The limits of <c>IHubPresence.WatchAsync</c> apply, with the code
+    /// <c>too-many</c>.
+    /// </remarks>
+    /// <param name="policy">An authorization policy that the user must meet while the stream lasts. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <exception cref="InvalidOperationException">The presence is offered already, or the policy is unknown.</exception>
+    public RoomOffer Presence(string? policy = null)
+    {
+        Check("the presence", isOffered: _room.Presence is not null, policy);
+        _room.Presence = new OfferedPresence($"{_room.Name}.presence", policy);
         return this;
     }
 

@@ -32,7 +32,7 @@ public sealed class RoomOffers
     /// <summary>The offered room types by their names.</summary>
     internal Dictionary<string, OfferedRoom> Rooms { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Offers a room type under the name in its <see cref="RoomAttribute"/>. Add its calls, view and history to the result.</summary>
+    /// <summary>Offers a room type under the name in its <see cref="RoomAttribute"/>. Add its calls, view, history and presence to it.</summary>
     /// <typeparam name="TRoom">The room's class.</typeparam>
     /// <param name="ids">Which rooms of that type a page can name.</param>
     /// <exception cref="InvalidOperationException">The class is not registered, or is offered already.</exception>
@@ -61,9 +61,29 @@ public sealed class RoomOffers
             && _services.GetRequiredService<IOptions<AuthorizationOptions>>().Value.GetPolicy(name) is null;
     }
 
+    /// <summary>Returns the tenants of a connection, each between line breaks. An additional offer for the same tenant does not change the text.</summary>
+    internal string TenantsOf(HubCallerContext connection)
+    {
+        var tenants = "";
+        foreach (var room in Rooms.Values)
+        {
+            try
+            {
+                if (room.Ids.TenantOf(connection) is { } tenant && !tenants.Contains($"\n{tenant}\n", StringComparison.Ordinal))
+                    tenants += $"\n{tenant}\n";
+            }
+            catch (Exception)
+            {
+                // Each request for that room reports the exception. It must not keep the user from other rooms.
+            }
+        }
+
+        return tenants;
+    }
+
     internal void CheckComplete()
     {
-        if (Rooms.Values.FirstOrDefault(room => room.IsEmpty) is { } empty)
-            throw new InvalidOperationException($"Nothing of the room {empty.Class.Type.Name} is offered. Add Call, View or History to its offer.");
+        if (Rooms.Values.FirstOrDefault(room => !room.Offers.Any()) is { } empty)
+            throw new InvalidOperationException($"Nothing of the room {empty.Class.Type.Name} is offered. Add Call, View, History or Presence.");
     }
 }

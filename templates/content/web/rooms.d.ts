@@ -23,12 +23,22 @@ export type BidInput = {
 /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */
 export interface RoomClient {
   get<T extends keyof Rooms>(type: T, ...id: Rooms[T]["id"] extends null ? [] : [id: Rooms[T]["id"]]): RoomClientRef<Rooms[T]>;
+  readonly status: RoomClientStore<{ status: "live" | "reconnecting" | "refused"; error: RoomClientError | undefined }>;
+}
+
+/** The result of ClusterActors.connectRooms. */
+export interface ConnectedRoomClient extends RoomClient {
+  readonly connection: any;
+  close(): Promise<void>;
 }
 
 export type RoomClientRef<R extends { calls: object }> = {
-  call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">>): Promise<PartOf<R["calls"][N], "reply">>;
+  call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">, RoomClientOptions & {
+    optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
+  }>): Promise<PartOf<R["calls"][N], "reply">>;
 } & (R extends { view: infer V } ? {
   watch(onView: (view: V) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+  readonly view: RoomClientStore<{ view: V | undefined; error: RoomClientError | undefined }>;
 } : {}) & (R extends { entry: infer E } ? {
   follow(onEntry: (entry: E, number: number) => void, options?: {
     after?: number;
@@ -38,11 +48,17 @@ export type RoomClientRef<R extends { calls: object }> = {
     onTrimmed?: (first: number) => void;
     onError?: (error: RoomClientError) => void;
   }): () => void;
+  older(options?: { before?: number; limit?: number } & RoomClientOptions): Promise<{ number: number; value: E }[]>;
+} : {}) & (R extends { presence: infer P } ? {
+  presence(onUsers: (users: P) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
 } : {});
 
-export type RoomClientArguments<I, O = { timeout?: number; signal?: { readonly aborted: boolean } }> =
-  {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
+export type RoomClientArguments<I, O = RoomClientOptions> = {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
 
-export type RoomClientError = globalThis.Error & { statusCode?: number };
+export type RoomClientOptions = { timeout?: number; signal?: { readonly aborted: boolean } };
+
+export type RoomClientStore<T> = { get(): T; subscribe(listener: () => void): () => void };
+
+export type RoomClientError = globalThis.Error & { code: string; statusCode?: number };
 
 export type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;

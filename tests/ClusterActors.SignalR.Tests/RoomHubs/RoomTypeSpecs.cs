@@ -6,6 +6,7 @@ using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.FSharp.Core;
 using static ClusterActors.SignalR.Tests.RoomHubs.RoomHubSite;
 
 namespace ClusterActors.SignalR.Tests.RoomHubs;
@@ -13,6 +14,22 @@ namespace ClusterActors.SignalR.Tests.RoomHubs;
 /// <summary>The generated TypeScript types, against what really travels.</summary>
 public sealed class RoomTypeSpecs
 {
+    public enum Item
+    {
+        Tea,
+    }
+
+    public sealed record Basket(
+        FSharpOption<int> Count, FSharpOption<Bank.Item> First, FSharpValueOption<string[]> Notes, FSharpOption<Item>[] Kinds) : IRoomCall<Basket>;
+
+    [Room("basket")]
+    public sealed class BasketRoom : Room<bool>
+    {
+        public Basket Handle(Basket basket) => basket;
+
+        protected override bool Initial() => false;
+    }
+
     internal const string NeedsTypeScript = "needs the TypeScript compiler tsc";
 
     private static readonly Dictionary<string, Action<IServiceCollection>> Dialects = new()
@@ -30,6 +47,27 @@ public sealed class RoomTypeSpecs
 
         var expected = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "RoomHubs", "zoo.d.ts"));
         Assert.Equal(expected, TypesOf(site.App), ignoreLineEndingDifferences: true);
+    }
+
+    [Fact]
+    public async Task An_option_of_FSharp_is_its_value_or_null_and_an_enum_leaves_its_name_to_an_object()
+    {
+        await using var site = new RoomHubSite(builder => builder.Services.AddRoom<BasketRoom>(), _ => { }).Build();
+        var offers = new RoomOffers(site.App.Services);
+        offers.Room<BasketRoom>(RoomIds.Any).Call<Basket>().Presence();
+
+        var types = offers.ToTypeScript();
+
+        const string Expected = """
+            export type Basket = {
+              readonly count: number | null;
+              readonly first: Item | null;
+              readonly notes: readonly string[] | null;
+              readonly kinds: readonly (ClusterActors_SignalR_Tests_RoomHubs_RoomTypeSpecs_Item | null)[];
+            };
+            """;
+        Assert.Contains(Expected.ReplaceLineEndings("\n"), types, StringComparison.Ordinal);
+        Assert.Contains("presence: readonly string[];", types, StringComparison.Ordinal);
     }
 
     [SkippableTheory]

@@ -52,6 +52,10 @@ export type ClusterActors_SignalR_Tests_RoomHubs_Zoo_Rooms = {
   readonly count: number;
 };
 
+export type Diet = 0 /* Plants */ | 1 /* RawMeat */;
+
+export type DietName = "Plants" | "RawMeat";
+
 export type EchoInput = {
   readonly value: EverythingInput;
 };
@@ -61,10 +65,10 @@ export type Everything = {
   readonly noNumber: number | null;
   readonly large: number;
   readonly isOpen: boolean;
-  readonly diet: 0 /* Plants */ | 1 /* RawMeat */;
-  readonly noDiet: 0 /* Plants */ | 1 /* RawMeat */ | null;
-  readonly namedDiet: "Plants" | "RawMeat" | null;
-  readonly skills: number;
+  readonly diet: Diet;
+  readonly noDiet: Diet | null;
+  readonly namedDiet: DietName | null;
+  readonly skills: Skills;
   readonly openedAt: string;
   readonly pause: string;
   readonly bytes: string;
@@ -84,7 +88,7 @@ export type Everything = {
   readonly rooms: ClusterActors_SignalR_Tests_RoomHubs_Zoo_Rooms;
   readonly code: unknown;
   readonly raw: unknown;
-  readonly noMood: string | 0;
+  readonly noMood: Moods;
   readonly remark?: string | null;
 };
 
@@ -93,10 +97,10 @@ export type EverythingInput = {
   readonly noNumber?: number | null;
   readonly large: number;
   readonly isOpen: boolean;
-  readonly diet: 0 /* Plants */ | 1 /* RawMeat */;
-  readonly noDiet?: 0 /* Plants */ | 1 /* RawMeat */ | null;
-  readonly namedDiet?: "Plants" | "RawMeat" | null;
-  readonly skills: number;
+  readonly diet: Diet;
+  readonly noDiet?: Diet | null;
+  readonly namedDiet?: DietName | null;
+  readonly skills: Skills;
   readonly openedAt: string;
   readonly pause: string;
   readonly bytes: string;
@@ -116,13 +120,15 @@ export type EverythingInput = {
   readonly rooms: RoomsInput;
   readonly code: unknown;
   readonly raw: unknown;
-  readonly noMood: string | 0;
+  readonly noMood: Moods;
   readonly remark?: string | null;
 };
 
 export type FindInput = {
   readonly name: string;
 };
+
+export type Moods = string | 0;
 
 export type PageOfNullableString = {
   readonly items: readonly (string | null)[];
@@ -162,6 +168,8 @@ export type RoomsInput = {
   readonly count: number;
 };
 
+export type Skills = number;
+
 export type Ticket = {
   readonly kind: 1;
   readonly validUntil: string;
@@ -195,12 +203,22 @@ export type TreeInput = {
 /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */
 export interface RoomClient {
   get<T extends keyof Rooms>(type: T, ...id: Rooms[T]["id"] extends null ? [] : [id: Rooms[T]["id"]]): RoomClientRef<Rooms[T]>;
+  readonly status: RoomClientStore<{ status: "live" | "reconnecting" | "refused"; error: RoomClientError | undefined }>;
+}
+
+/** The result of ClusterActors.connectRooms. */
+export interface ConnectedRoomClient extends RoomClient {
+  readonly connection: any;
+  close(): Promise<void>;
 }
 
 export type RoomClientRef<R extends { calls: object }> = {
-  call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">>): Promise<PartOf<R["calls"][N], "reply">>;
+  call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">, RoomClientOptions & {
+    optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
+  }>): Promise<PartOf<R["calls"][N], "reply">>;
 } & (R extends { view: infer V } ? {
   watch(onView: (view: V) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+  readonly view: RoomClientStore<{ view: V | undefined; error: RoomClientError | undefined }>;
 } : {}) & (R extends { entry: infer E } ? {
   follow(onEntry: (entry: E, number: number) => void, options?: {
     after?: number;
@@ -210,11 +228,17 @@ export type RoomClientRef<R extends { calls: object }> = {
     onTrimmed?: (first: number) => void;
     onError?: (error: RoomClientError) => void;
   }): () => void;
+  older(options?: { before?: number; limit?: number } & RoomClientOptions): Promise<{ number: number; value: E }[]>;
+} : {}) & (R extends { presence: infer P } ? {
+  presence(onUsers: (users: P) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
 } : {});
 
-export type RoomClientArguments<I, O = { timeout?: number; signal?: { readonly aborted: boolean } }> =
-  {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
+export type RoomClientArguments<I, O = RoomClientOptions> = {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
 
-export type RoomClientError = globalThis.Error & { statusCode?: number };
+export type RoomClientOptions = { timeout?: number; signal?: { readonly aborted: boolean } };
+
+export type RoomClientStore<T> = { get(): T; subscribe(listener: () => void): () => void };
+
+export type RoomClientError = globalThis.Error & { code: string; statusCode?: number };
 
 export type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;
