@@ -5,5 +5,5 @@ import "./live.js";
 export const FleetClient = globalThis.FleetClient;
 export const FleetStore = globalThis.FleetStore;
 export const FleetStoreError = globalThis.FleetStoreError;
-export const { roomsOf, watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = globalThis.ClusterActors;
+export const { connectRooms, roomsOf, watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = globalThis.ClusterActors;
 export default FleetClient;

@@ -33,7 +33,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public ClientReadmeSpecs()
     {
         var package = Directory.CreateDirectory(Path.Combine(_files.Root, "node_modules/clusteractors")).FullName;
-        foreach (var file in new[] { "clusteractors.js", "live.js", "clusteractors.mjs", "npm/clusteractors.cjs", "npm/package.json" })
+        foreach (var file in new[] { "clusteractors.js", "live.js", "clusteractors.mjs", "index.mjs", "signalr.cjs", "npm/clusteractors.cjs", "npm/package.json" })
             File.Copy(Path.Combine(Source, file), Path.Combine(package, Path.GetFileName(file)));
     }
 

@@ -14,7 +14,7 @@ public sealed class RoomPageSpecs(Bank bank, JavaScriptClient javaScript) : ICla
         Skip.IfNot(Tools.Has("tsc"), RoomTypeSpecs.NeedsTypeScript);
         var folder = javaScript.Files.Root;
         var package = Directory.CreateDirectory(Path.Combine(folder, "node_modules", "clusteractors")).FullName;
-        foreach (var file in new[] { "npm/package.json", "clusteractors.mjs", "clusteractors.d.mts", "clusteractors.js", "live.js" })
+        foreach (var file in new[] { "npm/package.json", "index.mjs", "signalr.cjs", "clusteractors.mjs", "clusteractors.d.mts", "clusteractors.js", "live.js" })
             File.Copy(Path.Combine(Repository.Root, "src/ClusterActors.Client", file), Path.Combine(package, Path.GetFileName(file)));
         File.Copy(Path.Combine(AppContext.BaseDirectory, "RoomHubs", "page.mts"), Path.Combine(folder, "page.mts"));
         var offers = new RoomOffers(bank.App.Services);
