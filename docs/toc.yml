@@ -161,6 +161,8 @@
       href: contribute/internals.md
     - name: Source map
       href: contribute/source-map.md
+    - name: Stored formats
+      href: contribute/formats.md
     - name: Performance of the parts
       href: contribute/performance.md
     - name: Contributing
