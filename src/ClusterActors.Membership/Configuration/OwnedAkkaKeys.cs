@@ -43,11 +43,11 @@ internal sealed record OwnedValue(string Text, bool IsInCode, NodeSettings Node)
 
 /// <summary>A row of <see cref="OwnedAkkaKeys.All"/>.</summary>
 /// <param name="Keys">The keys, with everything below them.</param>
-/// <param name="Instead">What to use instead, for the message and the manual.</param>
+/// <param name="Instead">What to use instead, for the message.</param>
 /// <param name="Judge">Decides about a value.</param>
 internal sealed record OwnedKey(IReadOnlyList<string> Keys, string Instead, Func<OwnedValue, Verdict> Judge);
 
-/// <summary>The Akka.NET keys that a member of the fleet's Akka.Cluster owns. docs/develop/akka.md prints this table. Pure.</summary>
+/// <summary>The Akka.NET keys that a member of the fleet's Akka.Cluster owns. Pure.</summary>
 internal static class OwnedAkkaKeys
 {
     /// <summary>The section of the transport.</summary>

@@ -1,4 +1,3 @@
-using System.Text.RegularExpressions;
 using Akka.Actor;
 using Akka.Actor.Dsl;
 using Akka.Configuration;
@@ -16,7 +15,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Actors.Tests.Membership;
 
 /// <summary>What becomes of the section <c>akka</c>, before any actor system exists.</summary>
-public sealed partial class AkkaSectionSpecs : IDisposable
+public sealed class AkkaSectionSpecs : IDisposable
 {
     private const string Tcp = "akka.remote.dot-netty.tcp";
     private const string PlainTransport = $"{Tcp}.transport-class = \"Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote\"";
@@ -264,20 +263,6 @@ public sealed partial class AkkaSectionSpecs : IDisposable
 
         Assert.Equal("akka.cluster.gossip-interval", Assert.Single(Loading.Errors(() => loaded.Settings.Source!.Load())).Key);
     }
-
-    [Fact]
-    public void The_manual_prints_the_table_of_owned_keys()
-    {
-        var rows = File.ReadLines(Repository.PathOf("docs/develop/akka.md"))
-            .SkipWhile(line => line != "### Keys that the node owns").Skip(1).TakeWhile(line => !line.StartsWith('#'))
-            .Where(line => line.StartsWith("| `", StringComparison.Ordinal)).Select(line => line.Split(" | "))
-            .Select(cells => $"{string.Join(' ', Code().Matches(cells[0]).Select(key => $"akka.{key.Groups[1]}"))}: {cells[^1].Replace("`", "")}");
-
-        Assert.Equal(OwnedAkkaKeys.All.Select(row => $"{string.Join(' ', row.Keys)}: {row.Instead}. |"), rows);
-    }
-
-    [GeneratedRegex("`([^`]+)`")]
-    private static partial Regex Code();
 
     private LoadedConfiguration Load(string file, params string[] sets) => Loading.Text(
         file, [.. sets.Select(set => set == Secret ? $"security.secretFile=\"{_files.Write(Secret, "sixteen bytes and more")}\"" : set)]);
