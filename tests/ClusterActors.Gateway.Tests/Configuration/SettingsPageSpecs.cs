@@ -17,17 +17,9 @@ public class SettingsPageSpecs
 
         # Settings
 
-        This page lists every setting of a node with its default. [Configure a node](../operate/configure.md) explains where to
-        put them. All keys are below `clusterActors`, so these three forms set the same value:
-
-        | Source | Example |
-        | --- | --- |
-        | a HOCON file (`--config`) | `clusterActors.worker.threads = 4` |
-        | the command line, which overrides the file | `--set worker.threads=4` |
-        | the environment of your own .NET host | `ClusterActors__worker__threads=4` |
+        All keys are below `clusterActors`. [Configure a node](../operate/configure.md) explains where to put them.
 
         Write durations as `500ms`, `1s`, `10m`, `1h` or `1d`, and sizes as `1024`, `64KiB` or `1MiB`. `64MB` is 64,000,000 bytes.
-        A node does not start if its configuration has an unknown key. Run `clusteractors check-config` to validate it.
 
         A running node can [reload](../operate/configure.md#reload-settings) the settings that are marked as reloadable. The others need a restart.
         """;

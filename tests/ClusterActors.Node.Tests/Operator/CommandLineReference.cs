@@ -18,15 +18,8 @@ internal static partial class CommandLineReference
         <!-- Generated from src/ClusterActors.Node and CommandLineReference.cs by CommandLineReferenceSpecs. Do not edit. To regenerate it, run:
         CLUSTERACTORS_UPDATE_DOCS=1 dotnet test tests/ClusterActors.Node.Tests --filter CommandLineReferenceSpecs -->
 
-        `clusteractors` runs a node and operates a running fleet. This page lists every command with its arguments and options.
-        Without a command, `clusteractors` acts as `clusteractors run`.
-
-        ```sh
-        clusteractors --config node.hocon
-        clusteractors status --manager 10.0.0.1:9292 --watch
-        ```
-
-        Add `--help` to any command to print its help. `clusteractors --version` prints the version.
+        `clusteractors` runs a node and operates a running fleet. Without a command, it acts as `clusteractors run`.
+        `--help` prints the help of any command, and `--version` the version.
         """;
 
     // Details that would make --help too long, by command.
@@ -70,9 +63,6 @@ internal static partial class CommandLineReference
             `--wait`, which counts as at least 45 seconds. If a worker joins, restarts or loses contact, the writing starts over,
             and fails the third time.
             """,
-        ["rooms delete"] = """
-            The instance logs who has deleted what.
-            """,
         ["jobs retry"] = """
             A set-aside job has to wait while its room has an active job of the same name. A job that was set aside for crashes is
             set aside again after one more.
@@ -90,9 +80,9 @@ internal static partial class CommandLineReference
         string[] blocks =
         [
             Introduction.ReplaceLineEndings("\n"),
-            string.Join('\n', commands.Where(path => path.Length == 2).Select(Summary)),
+            $"Commands:\n{string.Join(",\n", commands.Where(path => path.Length == 2).Select(Link))}.",
             "## Connection options",
-            $"All commands accept these options, except {string.Join(", ", unconnected.Select(Link))}.",
+            $"All commands accept these options, except {string.Join(", ", unconnected.Select(Link))}. Some have their own `--timeout`.",
             string.Join('\n', Shared.Select(Item)),
             .. commands.SelectMany(path => Section(path, commands)),
         ];
@@ -122,52 +112,45 @@ internal static partial class CommandLineReference
 
     private static IEnumerable<string> Section(Command[] path, List<Command[]> commands)
     {
-        var options = OptionsOf(path);
-
-        // Only the first command that has an option describes it.
-        var described = options.Where(option => !IsShared(option))
-            .ToLookup(option => commands.First(other => OptionsOf(other).Select(Item).Contains(Item(option))));
+        // Only the first command that has an argument or option describes it.
+        var described = ItemsOf(path).ToLookup(item => commands.First(other => ItemsOf(other).Contains(item)));
         string[] items =
         [
-            .. path[^1].Arguments.Where(argument => !argument.Hidden).Select(Item),
-            .. described[path].Select(Item),
-            .. described.Where(group => group.Key != path).Select(group => $"- {Code(group.Select(option => option.Name))}: See {Link(group.Key)}."),
+            .. described[path].Select(item => item.Text),
+            .. described.Where(group => group.Key != path).Select(group => $"- {Code(group.Select(item => item.Name))}: See {Link(group.Key)}."),
         ];
-        var missing = Shared.Where(common => !options.Any(option => IsSame(option, common))).Select(option => option.Name).ToList();
+        var usage = Usage(path);
 
         yield return $"{new string('#', path.Length)} {Name(path)}";
-        yield return Prose(path[^1].Description);
-        yield return $"```text\n{Usage(path, options)}\n```";
+        yield return (usage == Name(path) ? "" : $"`{usage}`\n\n") + Prose(path[^1].Description);
         if (items.Length > 0)
             yield return string.Join('\n', items);
-        if (missing.Count > 0 && options.Any(IsShared))
-            yield return $"Accepts the [connection options](#connection-options), except their {Code(missing)}.";
         if (Notes.TryGetValue(Name(path), out var note))
             yield return note.ReplaceLineEndings("\n");
     }
+
+    private static IEnumerable<(string Name, string Text)> ItemsOf(Command[] path) =>
+    [
+        .. path[^1].Arguments.Where(argument => !argument.Hidden).Select(argument => (argument.Name, Item(argument))),
+        .. OptionsOf(path).Where(option => !IsShared(option)).Select(option => (option.Name, Item(option))),
+    ];
 
     private static bool IsShared(Option option) => Shared.Any(common => IsSame(option, common));
 
     private static bool IsSame(Option one, Option other) => one.Name == other.Name && one.Description == other.Description;
 
-    private static string Usage(Command[] path, List<Option> options)
+    private static string Usage(Command[] path)
     {
-        var words = new List<string> { Banner.ProgramName };
+        var words = new List<string>();
         foreach (var command in path.Skip(1))
             words.AddRange([command.Name, .. command.Arguments.Select(argument => IsRequired(argument) ? argument.Name : $"[{argument.Name}]")]);
-        if (path[^1].Subcommands.Count > 0)
-            words.Add("<command>");
-        words.AddRange(options.Where(option => option.Required).Select(option => option.Name + Value(option)));
-        if (options.Any(option => !option.Required))
-            words.Add("[options]");
+        words.AddRange(OptionsOf(path).Where(option => option.Required).Select(option => option.Name + Value(option)));
         return string.Join(' ', words);
     }
 
     private static bool IsRequired(Argument argument) => argument.Arity.MinimumNumberOfValues > 0 && !argument.HasDefaultValue;
 
     private static string Value(Option option) => option.ValueType == typeof(bool) ? "" : $" <{option.HelpName ?? option.Name.TrimStart('-')}>";
-
-    private static string Summary(Command[] path) => $"- {Link(path)}: {Prose(path[^1].Description?.Split(". ")[0].TrimEnd('.'))}.";
 
     private static string Item(Argument argument) => Item([argument.Name], argument.Description, argument.HasDefaultValue ? argument.GetDefaultValue() : null);
 
