@@ -4,11 +4,11 @@ using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Membership;
@@ -29,10 +29,10 @@ public static class NodeRegistration
     /// </summary>
     public const string SystemName = MembershipSystem.Name;
 
-    private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Actors\"]");
+    private static readonly Config HostLog = ConfigurationFactory.ParseString($"akka.loggers = [\"{typeof(HostLogger).FullName}, ClusterActors.Core\"]");
 
     private static readonly Config JsonLog = ConfigurationFactory.ParseString(
-        "akka.stdout-logger-class = \"ClusterActors.Actors.Logs.JsonLogger, ClusterActors.Actors\"");
+        $"akka.stdout-logger-class = \"{typeof(JsonLogger).FullName}, ClusterActors.Core\"");
 
     /// <summary>
     /// Adds a node to an actor system. The host's start completes when the node's ports are open, and fails with a
@@ -157,7 +157,7 @@ public static class NodeRegistration
     /// <exception cref="Configuration.ConfigurationException">A value in <paramref name="akka"/> is invalid, or the node owns its key. Or a
     /// built-in handler would serve its data to a network without authentication.</exception>
     /// <exception cref="ArgumentException"><c>worker.handler</c> does not name a valid handler.</exception>
-    public static AkkaConfigurationBuilder AddClusterActors(
+    internal static AkkaConfigurationBuilder AddClusterActors(
         this AkkaConfigurationBuilder builder,
         NodeSettings settings,
         Startup startup,

@@ -32,7 +32,7 @@ public sealed class ConnectionLostException(ServerAddress worker, string reason)
 /// <param name="node">The target worker.</param>
 /// <param name="seq">The id of the command.</param>
 /// <param name="cause">The failure at the managers.</param>
-public sealed class CommandUncertainException(string node, string seq, FleetException cause)
+internal sealed class CommandUncertainException(string node, string seq, FleetException cause)
     : FleetException($"{cause.Message} The command may have been executed by {node}. Repeat it with seq {seq} to get its result.")
 {
     /// <summary>The target worker.</summary>
@@ -45,7 +45,7 @@ public sealed class CommandUncertainException(string node, string seq, FleetExce
 /// <summary>A request to change the leader or the voters was sent, but no reply arrived. It may have been executed.</summary>
 /// <param name="what">What may have happened, such as "worker-2 may be the leader".</param>
 /// <param name="cause">The failure at the managers.</param>
-public sealed class AuthorityUncertainException(string what, FleetException cause)
+internal sealed class AuthorityUncertainException(string what, FleetException cause)
     : FleetException($"{cause.Message} However, {what}. Check with 'clusteractors status'.");
 
 /// <summary>An order about a job or a schedule was sent, but no reply arrived.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
@@ -61,7 +60,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="ManagerUnreachableException">No manager replied.</exception>
     /// <exception cref="RequestRefusedException">A manager refused. CshBBrain managers do not support views.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<ViewReply> ViewAsync(CancellationToken cancellation = default) =>
+    internal Task<ViewReply> ViewAsync(CancellationToken cancellation = default) =>
         ViewAsync(0, cancellation);
 
     /// <summary>Returns all servers, and the newest events that the replying manager has seen (action 9).</summary>
@@ -72,7 +71,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="RequestRefusedException">A manager refused. Events require viewer access, even if anonymous views
     /// are allowed.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<ViewReply> ViewAsync(int events, CancellationToken cancellation)
+    internal Task<ViewReply> ViewAsync(int events, CancellationToken cancellation)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(events);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(events, FleetEvent.MaxEvents);
@@ -85,7 +84,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="RequestRefusedException">A manager refused, with <see cref="FailureCode.UnknownAction"/> if it does not
     /// support the request, or with <see cref="FailureCode.NotAuthority"/> if no leader was found in time.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<DataView> DataAsync(CancellationToken cancellation = default) => AskLeaderAsync(
+    internal Task<DataView> DataAsync(CancellationToken cancellation = default) => AskLeaderAsync(
         new InventoryRequest.View(),
         reply => DataView.TryRead(reply, out var view, out var reason) ? view! : throw new LinkException($"sent a reply that cannot be read: {reason}"),
         cancellation);
@@ -95,7 +94,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <param name="cancellation">Cancels the wait. The backup may still be recorded.</param>
     /// <exception cref="ArgumentException"><paramref name="by"/> is invalid.</exception>
     /// <inheritdoc cref="DataAsync" path="/exception"/>
-    public Task RecordBackupAsync(string? by = null, CancellationToken cancellation = default)
+    internal Task RecordBackupAsync(string? by = null, CancellationToken cancellation = default)
     {
         CheckBy(by);
         return AskLeaderAsync(new InventoryRequest.RecordBackup(by), reply => reply, cancellation);
@@ -109,7 +108,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <param name="cancellation">Cancels the wait. The store may still be retired.</param>
     /// <exception cref="ArgumentException">A string is empty, is too long or contains control characters.</exception>
     /// <inheritdoc cref="DataAsync" path="/exception"/>
-    public Task RetireAsync(string origin, string? by = null, CancellationToken cancellation = default)
+    internal Task RetireAsync(string origin, string? by = null, CancellationToken cancellation = default)
     {
         CheckName(origin, nameof(origin));
         CheckBy(by);
@@ -132,7 +131,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="CommandUncertainException">The command was sent, but no reply arrived.</exception>
     /// <exception cref="RequestRefusedException">The manager or the worker refused.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<CommandOutcome> CommandAsync(
+    internal Task<CommandOutcome> CommandAsync(
         string node, ServerCommand command, string? seq = null, string? by = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(command);
@@ -154,7 +153,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="RequestRefusedException">The manager or the worker refused, with
     /// <see cref="FailureCode.UnknownAction"/> if either is too old.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<ClientPage> ClientsAsync(
+    internal Task<ClientPage> ClientsAsync(
         string node,
         ClientFilter? which = null,
         long? before = null,
@@ -188,7 +187,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <see cref="FailureCode.UnknownAction"/> if either is too old.
     /// </exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<CommandOutcome> DisconnectAsync(
+    internal Task<CommandOutcome> DisconnectAsync(
         string node, ClientFilter which, string? reason = null, string? by = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(which);
@@ -213,7 +212,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="AuthorityUncertainException">The request was sent, but no reply arrived.</exception>
     /// <exception cref="RequestRefusedException">A manager refused.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<AuthorityOutcome> HandOverAsync(string node, string? by = null, CancellationToken cancellation = default)
+    internal Task<AuthorityOutcome> HandOverAsync(string node, string? by = null, CancellationToken cancellation = default)
     {
         CheckName(node, nameof(node));
         CheckBy(by);
@@ -235,7 +234,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="AuthorityUncertainException">The request was sent, but no reply arrived.</exception>
     /// <exception cref="RequestRefusedException">The server refused.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<AuthorityOutcome> ForceAuthorityAsync(
+    internal Task<AuthorityOutcome> ForceAuthorityAsync(
         IReadOnlyList<ServerAddress> voters, string? by = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(voters);
@@ -256,7 +255,7 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <exception cref="AuthorityUncertainException">The request was sent, but no reply arrived.</exception>
     /// <exception cref="RequestRefusedException">The server refused.</exception>
     /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    public Task<AuthorityOutcome> ReadmitAsync(string? by = null, CancellationToken cancellation = default)
+    internal Task<AuthorityOutcome> ReadmitAsync(string? by = null, CancellationToken cancellation = default)
     {
         CheckBy(by);
         var request = new ReadmitRequest { By = by, Seq = CommandSeq.New() };
@@ -269,12 +268,12 @@ public sealed class ManagerClient : IAsyncDisposable
     /// <param name="cancellation">Cancels the wait. The voters may still change.</param>
     /// <returns>The cluster addresses of the voters, once they have elected the leader.</returns>
     /// <inheritdoc cref="HandOverAsync" path="/exception"/>
-    public Task<IReadOnlyList<string>> AddVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
+    internal Task<IReadOnlyList<string>> AddVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
         ChangeVotersAsync(node, adds: true, by, cancellation);
 
     /// <summary>Removes a voter other than the leader (action 110).</summary>
     /// <inheritdoc cref="AddVoterAsync"/>
-    public Task<IReadOnlyList<string>> RemoveVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
+    internal Task<IReadOnlyList<string>> RemoveVoterAsync(string node, string? by = null, CancellationToken cancellation = default) =>
         ChangeVotersAsync(node, adds: false, by, cancellation);
 
     /// <summary>Closes the connection.</summary>
@@ -426,11 +425,10 @@ public sealed class ManagerClient : IAsyncDisposable
 /// <param name="Address">Its cluster port.</param>
 /// <param name="Epoch">The leader's epoch, or the epoch that the readmitted voter promised.</param>
 /// <param name="Took">The duration of the change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AuthorityOutcome(string? Node, ServerAddress? Address, long? Epoch, TimeSpan? Took);
+internal sealed record AuthorityOutcome(string? Node, ServerAddress? Address, long? Epoch, TimeSpan? Took);
 
 /// <summary>The result of a command that a worker has executed (PROTOCOL.md section 4.4).</summary>
-public sealed record CommandOutcome
+internal sealed record CommandOutcome
 {
     /// <summary>Node id of the worker.</summary>
     public required string Node { get; init; }
@@ -489,8 +487,7 @@ public sealed record CommandOutcome
 }
 
 /// <summary>Creates command ids. A worker executes each id only once (PROTOCOL.md section 4.4).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CommandSeq
+internal static class CommandSeq
 {
     private const int Bytes = 12;
 

@@ -6,7 +6,7 @@ namespace ClusterActors.Client;
 /// Reads all entries of a local store or a partition from a worker, through a backup stream (PROTOCOL.md section 4.10). It
 /// sees a snapshot taken at the first read, however long reading takes. Calls must not overlap.
 /// </summary>
-public sealed class OriginReader : IAsyncDisposable
+internal sealed class OriginReader : IAsyncDisposable
 {
     // The store is blocked while the worker collects a page.
     private const int MaxPageBytes = 1024 * 1024;

@@ -7,7 +7,6 @@ namespace ClusterActors.Actors;
 /// Supervises the node's top-level actors (<c>/user/manager</c>, <c>/user/worker</c>, ...). A failed actor resumes with its
 /// state, so that one bad message does not empty a registry or close a port. An actor that cannot start is stopped.
 /// </summary>
-[EditorBrowsable(Never)]
 public sealed class DutySupervision : SupervisorStrategyConfigurator
 {
     /// <inheritdoc/>

@@ -3,13 +3,12 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Core;
 
 /// <summary>The ports a node listens on.</summary>
 /// <param name="ClusterPort">Its cluster port, when it has one.</param>
 /// <param name="BusinessPorts">Its client ports, in the configured order.</param>
-[EditorBrowsable(Never)]
-public sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPorts)
+internal sealed record OpenPorts(int? ClusterPort, ImmutableArray<int> BusinessPorts)
 {
     /// <summary>The Akka.Remote port, which opens right after the others; null if the node is not in an Akka.Cluster.</summary>
     public int? AkkaPort { get; init; }

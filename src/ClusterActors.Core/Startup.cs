@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 
 namespace ClusterActors.Actors;
 
 /// <summary>Tracks the ports that a starting node opens, and signals when the node is ready.</summary>
-[EditorBrowsable(Never)]
-public sealed class Startup
+internal sealed class Startup
 {
     private sealed record Opening(int? ClusterPort, ImmutableSortedDictionary<int, int> ClientPorts, bool IsHeld = false);
 
@@ -99,13 +98,11 @@ public sealed class StartupException(string message) : Exception(message);
 /// A node cannot start or continue, because damaged store files or a disk failure put acknowledged writes at risk.
 /// </summary>
 /// <param name="message">A description of the error.</param>
-[EditorBrowsable(Never)]
-public sealed class StoreBrokenException(string message) : Exception(message);
+internal sealed class StoreBrokenException(string message) : Exception(message);
 
 /// <summary>A node leaves because its store is broken.</summary>
 /// <param name="why">A description of the error.</param>
-[EditorBrowsable(Never)]
-public sealed class StoreBrokenReason(string why) : CoordinatedShutdown.Reason
+internal sealed class StoreBrokenReason(string why) : CoordinatedShutdown.Reason
 {
     /// <summary>A description of the error.</summary>
     public string Why { get; } = why;

@@ -1,8 +1,7 @@
 using Akka.Event;
 using Akka.Hosting;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Handshake;

@@ -1,13 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Gateway;
 using ClusterActors.Transport.Loops;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Limits concurrent connections, such as a worker's clients or a cluster port's links. Thread-safe.</summary>
-[EditorBrowsable(Never)]
-public sealed class ConnectionLimit(int limit)
+internal sealed class ConnectionLimit(int limit)
 {
     private int _usedSlots;
     private long _total;

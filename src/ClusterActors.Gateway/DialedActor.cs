@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;

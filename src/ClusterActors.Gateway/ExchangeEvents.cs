@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Gateway;

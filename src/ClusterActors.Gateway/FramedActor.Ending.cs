@@ -1,9 +1,8 @@
 using System.Net.Sockets;
-using ClusterActors.Gateway;
 using ClusterActors.Gateway.Ending;
 using ClusterActors.Protocol.Frames;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 // Passes events to the EndState, and applies its decisions.
 internal abstract partial class FramedActor

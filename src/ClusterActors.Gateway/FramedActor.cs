@@ -3,14 +3,13 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core.Logs;
-using ClusterActors.Gateway;
 using ClusterActors.Gateway.Ending;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>A connection that carries frames after a handshake. <see cref="EndState"/> decides how it ends.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop releases the reader's buffer.")]

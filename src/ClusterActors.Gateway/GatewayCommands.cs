@@ -1,15 +1,14 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Commands for the gateway.</summary>
-[EditorBrowsable(Never)]
-public static class GatewayCommands
+internal static class GatewayCommands
 {
     /// <summary>Opens the gateway's ports. All routes have been added by then.</summary>
     internal sealed record Listen(IManagerLinks Managers) : INoSerializationVerificationNeeded;
@@ -125,8 +124,7 @@ public static class GatewayCommands
 }
 
 /// <summary>Events that the gateway sends to other actors.</summary>
-[EditorBrowsable(Never)]
-public static class GatewayEvents
+internal static class GatewayEvents
 {
     /// <summary>Marks an event of the gateway.</summary>
     public interface IGatewayEvent;
@@ -201,8 +199,7 @@ public static class GatewayEvents
 }
 
 /// <summary>Commands for a link to a server.</summary>
-[EditorBrowsable(Never)]
-public static class LinkCommands
+internal static class LinkCommands
 {
     /// <summary>
     /// Sends a command to the peer. The reply arrives as <c>Manager.ManagerEvents.CommandAnswered</c>, unless the link
@@ -252,16 +249,14 @@ internal static class LinkEvents
 /// <summary>A live worker, as the leader knows it.</summary>
 /// <param name="Node">Its node id.</param>
 /// <param name="Address">Its advertised cluster address, <c>host:port</c>.</param>
-[EditorBrowsable(Never)]
-public sealed record LivingWorker(string Node, string Address)
+internal sealed record LivingWorker(string Node, string Address)
 {
     /// <summary>Whether it is being decommissioned, so that replicas should move off it.</summary>
     internal bool IsLeaving { get; init; }
 }
 
 /// <summary>The result of a <see cref="RegisterQuery"/>.</summary>
-[EditorBrowsable(Never)]
-public abstract record RegisterOutcome
+internal abstract record RegisterOutcome
 {
     private RegisterOutcome()
     {
@@ -288,8 +283,7 @@ public abstract record RegisterOutcome
 /// <summary>An operation on a register, a small named value that the voters store (PROTOCOL.md section 4.8).</summary>
 /// <param name="Ticket">Returned with the reply, so that the caller can recognize a late one.</param>
 /// <param name="Name">The register's name: 1-128 bytes without control characters.</param>
-[EditorBrowsable(Never)]
-public abstract record RegisterQuery(long Ticket, string Name)
+internal abstract record RegisterQuery(long Ticket, string Name)
 {
     /// <summary>Reads a register.</summary>
     /// <param name="Ticket">Returned with the reply.</param>

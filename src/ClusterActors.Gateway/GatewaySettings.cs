@@ -2,19 +2,17 @@ using System.Buffers;
 using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Certificates;
-using ClusterActors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Tls;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Settings of the gateway and its connections. The defaults are in <c>reference.hocon</c>.</summary>
-[EditorBrowsable(Never)]
-public sealed record GatewaySettings
+internal sealed record GatewaySettings
 {
     internal const int DefaultMaxMessageBytes = 1028 * 1024;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Transport.Dialing;
 
 namespace ClusterActors.Gateway;

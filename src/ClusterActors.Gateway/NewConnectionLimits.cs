@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
-using ClusterActors.Actors.Gateway;
 
 namespace ClusterActors.Gateway;
 

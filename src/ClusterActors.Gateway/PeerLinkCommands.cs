@@ -1,17 +1,16 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Commands for the gateway and its replication links (PROTOCOL.md section 4.10).</summary>
-[EditorBrowsable(Never)]
-public static class PeerLinkCommands
+internal static class PeerLinkCommands
 {
     /// <summary>
     /// Asks the gateway for one attempt to link to another worker. The reply is <see cref="PeerLinkEvents.Opened"/> or
@@ -84,8 +83,7 @@ public static class PeerLinkCommands
 /// Events of replication links (PROTOCOL.md section 4.10). The actor that owns a link receives <see cref="Opened"/>,
 /// then <see cref="Came"/> for each message in order, then <see cref="Ended"/> once.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class PeerLinkEvents
+internal static class PeerLinkEvents
 {
     /// <summary>All known managers are CshBBrain (Java) servers, so there will be no leader to confirm the primary.</summary>
     internal sealed record ServeAlone : INoSerializationVerificationNeeded;
@@ -216,16 +214,14 @@ internal static class ExchangeLinkEvents
 /// never reuses an id within a process.
 /// </summary>
 /// <param name="Value">A number that grows with each link.</param>
-[EditorBrowsable(Never)]
-public readonly record struct LinkId(long Value)
+internal readonly record struct LinkId(long Value)
 {
     /// <summary>Returns the number as it appears in the log.</summary>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture);
 }
 
 /// <summary>The kind of peer on a link, from the protocol name in its handshake (PROTOCOL.md sections 1 and 5).</summary>
-[EditorBrowsable(Never)]
-public enum PeerKind
+internal enum PeerKind
 {
     /// <summary>A peer that follows PROTOCOL.md throughout.</summary>
     ClusterActors,

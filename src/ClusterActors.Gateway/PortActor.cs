@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;

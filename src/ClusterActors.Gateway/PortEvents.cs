@@ -2,11 +2,10 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Gateway;
+namespace ClusterActors.Gateway;
 
 /// <summary>Events that the actor of a listening port sends to its parent.</summary>
-[EditorBrowsable(Never)]
-public static class PortEvents
+internal static class PortEvents
 {
     /// <summary>The port is open.</summary>
     /// <param name="Port">The bound port, which the system chooses if 0 was requested.</param>
@@ -23,8 +22,7 @@ public static class PortEvents
 }
 
 /// <summary>Commands for the actor of a listening port.</summary>
-[EditorBrowsable(Never)]
-public static class PortCommands
+internal static class PortCommands
 {
     /// <summary>Closes the port. The parent receives <see cref="PortEvents.Closed"/>.</summary>
     /// <param name="DrainAfter">How long its connections may stay after an immediate close frame; null leaves them open.</param>
@@ -32,8 +30,7 @@ public static class PortCommands
 }
 
 /// <summary>Messages between a link to a manager and the command executor.</summary>
-[EditorBrowsable(Never)]
-public static class CommandEvents
+internal static class CommandEvents
 {
     /// <summary>A manager has sent a command. The link receives <see cref="Answered"/> once.</summary>
     /// <param name="Request">The command.</param>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Net;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Handshake;

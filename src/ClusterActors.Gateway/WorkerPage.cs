@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Text;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Handshake;
 

@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using Akka.Configuration;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Leases;
 using ClusterActors.Membership.Remote;

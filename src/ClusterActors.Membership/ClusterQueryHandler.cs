@@ -1,6 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Membership;
+using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Messages;
 

@@ -1,13 +1,12 @@
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Membership;
+namespace ClusterActors.Membership;
 
 /// <summary>
 /// Holds this node's reply to the query for the running Akka.Cluster (PROTOCOL.md section 4.7). The membership actor writes
 /// it, and connections read it directly.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class LivingCluster
+internal sealed class LivingCluster
 {
     private ClusterAnswer _current = ClusterAnswer.None;
 

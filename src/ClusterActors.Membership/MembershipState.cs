@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Membership;

@@ -4,7 +4,6 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Manager.Leadership;

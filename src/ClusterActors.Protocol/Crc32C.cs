@@ -4,7 +4,7 @@ using System.Runtime.CompilerServices;
 
 namespace ClusterActors.Protocol;
 
-/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible. ClusterActors.Store compiles this file too.</summary>
+/// <summary>CRC-32C (Castagnoli, RFC 3720 section 12.1), hardware-accelerated where possible.</summary>
 internal static class Crc32C
 {
     /// <summary>Returns the checksum of two concatenated spans.</summary>

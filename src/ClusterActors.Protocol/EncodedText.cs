@@ -11,8 +11,7 @@ namespace ClusterActors.Protocol;
 /// guessed. Invalid bytes stay in the text, where <see cref="ProblemAt"/> finds them, because a comment in another code page
 /// is harmless.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class EncodedText
+internal static class EncodedText
 {
     private const char EndOfDosFile = '\x1A';
 

@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol;
 /// The form of a lease token: 1-64 characters of <c>A-Z a-z 0-9 _ -</c>, so that it needs no encoding in a header,
 /// a parameter or a request target (PROTOCOL.md section 4).
 /// </summary>
-[EditorBrowsable(Never)]
-public static class LeaseToken
+internal static class LeaseToken
 {
     /// <summary>Longest token, in characters.</summary>
     public const int MaxLength = 64;

@@ -1,8 +1,7 @@
 namespace ClusterActors.Protocol;
 
 /// <summary>The result of a read. Readers report malformed input here and never throw because of it.</summary>
-[EditorBrowsable(Never)]
-public enum ReadStatus
+internal enum ReadStatus
 {
     /// <summary>One complete item was read. The reader reports how many bytes it consumed.</summary>
     Done,

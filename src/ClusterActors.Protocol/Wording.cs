@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol;
 /// Sanitizes untrusted text for logs, tables and messages. The result is one line without hidden characters or terminal
 /// escapes, and cannot be mistaken for this program's own output.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class Wording
+internal static class Wording
 {
     /// <summary>The number of characters to show of a message from another server.</summary>
     public const int SentenceCharacters = 300;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.Builder;

@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 using HttpJsonOptions = Microsoft.AspNetCore.Http.Json.JsonOptions;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Telemetry;
 using Microsoft.AspNetCore.SignalR;

@@ -1,12 +1,12 @@
 using System.Collections.Frozen;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
 using ClusterActors.SignalR.Kestrel;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

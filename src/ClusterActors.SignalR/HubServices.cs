@@ -1,9 +1,9 @@
 using ClusterActors.Actors;
 using ClusterActors.Actors.Applications;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

@@ -1,9 +1,9 @@
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Delivery;
 using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Groups;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR;

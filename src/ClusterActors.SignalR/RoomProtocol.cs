@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 using ClusterActors.SignalR.Delivery;
 using Microsoft.AspNetCore.Connections;

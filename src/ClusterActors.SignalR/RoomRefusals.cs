@@ -1,6 +1,6 @@
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
-using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Watching;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;

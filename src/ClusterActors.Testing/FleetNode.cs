@@ -4,8 +4,9 @@ using Akka.Hosting;
 using Akka.Remote;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 

@@ -6,12 +6,14 @@ using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Hosting;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Testing;

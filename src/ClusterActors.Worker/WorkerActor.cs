@@ -3,8 +3,6 @@ using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;

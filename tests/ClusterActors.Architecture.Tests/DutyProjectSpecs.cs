@@ -1,9 +1,11 @@
+using System.Text.RegularExpressions;
 using ClusterActors.Architecture.Tests.Rules;
+using ClusterActors.TestSupport;
 
 namespace ClusterActors.Architecture.Tests;
 
 /// <summary>The duties are projects of their own, and users see them as the one package ClusterActors.Actors.</summary>
-public class DutyProjectSpecs
+public partial class DutyProjectSpecs
 {
     private const string Package = "ClusterActors.Actors";
 
@@ -20,25 +22,15 @@ public class DutyProjectSpecs
     }
 
     [Fact]
-    public void Every_public_type_of_a_duty_is_forwarded_from_the_package_assembly()
+    public void Every_type_that_the_Akka_settings_name_resolves()
     {
-        var forwarded = Assemblies.ModuleOf(Package).ExportedTypes.Select(type => type.FullName);
+        var settings = File.ReadAllText(Path.Combine(Repository.Root, "src/ClusterActors.Core/reference-akka.hocon"));
+        var names = TypeName().Matches(settings).Select(match => match.Value).ToArray();
 
-        // The package assembly must not name types that need ASP.NET Core, and it has never contained any.
-        var moved = ProjectReferenceRule.Duties.Except(["ClusterActors.Rooms.Http"])
-            .SelectMany(duty => Assemblies.ModuleOf(duty).Types).Where(type => type.IsPublic).Select(type => type.FullName).ToArray();
-
-        Assert.NotEmpty(moved);
-        Assert.Empty(moved.Except(forwarded));
+        Assert.NotEmpty(names);
+        Assert.All(names, name => Assert.NotNull(Type.GetType(name)));
     }
 
-    [Theory]
-    [InlineData("ClusterActors.Actors.DutySupervision")]
-    [InlineData("ClusterActors.Actors.Hosting.GuardianSupervision")]
-    [InlineData("ClusterActors.Actors.Hosting.ThreadDispatcherConfigurator")]
-    [InlineData("ClusterActors.Actors.Logs.ConsoleLogger")]
-    [InlineData("ClusterActors.Actors.Logs.HostLogger")]
-    [InlineData("ClusterActors.Actors.Logs.JsonLogger")]
-    [InlineData("ClusterActors.Actors.Logs.LogFormatter")]
-    public void A_type_that_Akka_settings_name_resolves_in_the_package_assembly(string type) => Assert.NotNull(Type.GetType($"{type}, {Package}"));
+    [GeneratedRegex(@"ClusterActors[\w.]+, ClusterActors[\w.]+")]
+    private static partial Regex TypeName();
 }

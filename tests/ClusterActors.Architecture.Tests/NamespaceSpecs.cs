@@ -4,20 +4,10 @@ namespace ClusterActors.Architecture.Tests;
 
 public class NamespaceSpecs
 {
-    private static readonly string[] Exceptions =
-    [
-        "Actors.Gateway.Clients.HostedClient", "Actors.Gateway.Clients.HostedClients", "Actors.Gateway.Clients.IWorkerClient", "Actors.Gateway.FramedActor",
-        "Actors.Groups.GroupService", "Actors.Groups.WatchedMembers", "Actors.Hosting.NodeContext", "Actors.Hosting.SleepingScheduler",
-        "Actors.Rooms.RoomClass", "Actors.Rooms.RoomRef", "Actors.Telemetry.ClientCounters", "Rooms.Json.RawJson", "Rooms.Keys.KeyHashes",
-    ];
-
     [Fact]
     public void Internal_types_have_the_namespace_of_their_project_and_folder()
     {
-        // Akka's settings name the forwarded types.
-        var named = Assemblies.Product.Where(type => type.IsPublic).Select(type => type.FullName)
-            .Concat(Assemblies.ModuleOf("ClusterActors.Actors").ExportedTypes.Select(type => type.FullName))
-            .Concat(Exceptions.Select(name => $"ClusterActors.{name}"));
+        var named = Assemblies.Product.Where(type => type.IsPublic).Select(type => type.FullName);
 
         var violations = NamespaceRule.Violations(SourceTree.Files, named.Select(name => name.Split('`')[0]).ToHashSet());
 

@@ -37,7 +37,7 @@ public class RoomLayerSpecs
     [Fact]
     public void Types_use_only_their_own_folder_and_lower_layers()
     {
-        Assert.Equal(("Hosting", "Features"), (Folders["ClusterActors.Rooms.Hosting.RoomRuntime"], Folders["ClusterActors.Actors.Rooms.RoomRef"]));
+        Assert.Equal(("Hosting", "Features"), (Folders["ClusterActors.Rooms.Hosting.RoomRuntime"], Folders["ClusterActors.Rooms.Features.RoomRef"]));
         Assert.Empty(Rule.Violations(Types));
     }
 

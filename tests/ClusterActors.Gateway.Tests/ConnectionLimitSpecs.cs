@@ -1,5 +1,3 @@
-using ClusterActors.Actors.Gateway;
-
 namespace ClusterActors.Gateway.Tests;
 
 public class ConnectionLimitSpecs

@@ -1,7 +1,6 @@
 using System.Net;
 using Akka.Actor;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Listening;

@@ -1,6 +1,5 @@
 using System.Net;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Gateway.Tests;
 

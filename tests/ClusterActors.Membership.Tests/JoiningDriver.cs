@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Membership.Tests;
 

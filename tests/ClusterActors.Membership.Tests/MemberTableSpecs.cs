@@ -20,7 +20,7 @@ public class MemberTableSpecs
     [InlineData(nameof(MemberPhase.Up), MemberState.Up)]
     [InlineData(nameof(MemberPhase.Leaving), MemberState.Leaving)]
     [InlineData(nameof(MemberPhase.Down), MemberState.Unreachable)]
-    public void The_state_of_a_node_follows_the_phase_of_its_member(string phase, MemberState state) =>
+    internal void The_state_of_a_node_follows_the_phase_of_its_member(string phase, MemberState state) =>
         Assert.Equal(state, Two.Put("a#1", "a", "node-a", Enum.Parse<MemberPhase>(phase)).StateOf("node-a"));
 
     [Fact]

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 
 namespace ClusterActors.Membership.Tests;
 

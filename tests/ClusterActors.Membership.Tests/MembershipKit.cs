@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
-using ClusterActors.Actors.Membership;
+using ClusterActors.Gateway;
 using ClusterActors.Manager;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Membership.Leases;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;

@@ -1,7 +1,7 @@
 using System.Net;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;

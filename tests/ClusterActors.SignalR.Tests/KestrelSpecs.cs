@@ -1,14 +1,14 @@
 using System.Net;
 using System.Net.WebSockets;
 using System.Threading.Channels;
-using ClusterActors.Actors.Groups;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
+using ClusterActors.Worker.Groups;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;

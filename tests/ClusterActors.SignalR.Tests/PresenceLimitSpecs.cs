@@ -1,11 +1,11 @@
 using System.Net;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Groups;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;

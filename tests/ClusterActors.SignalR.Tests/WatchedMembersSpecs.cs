@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.SignalR.Tests;
 

@@ -2,14 +2,14 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
+using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Abstractions.Handlers;
 
 /// <summary>Parses <see cref="IClient.ConnectionId"/>: the node id, <c>~</c> and a random key of 22 base64url characters.</summary>
-[EditorBrowsable(Never)]
-public static class ConnectionIds
+internal static class ConnectionIds
 {
     private const char Separator = '~';
     private const int KeyBytes = 16;

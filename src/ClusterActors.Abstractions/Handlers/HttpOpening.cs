@@ -1,6 +1,6 @@
 using System.Net;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Abstractions.Handlers;
 
 /// <summary>The details of an HTTP request that are needed to present it to ASP.NET Core.</summary>
 /// <param name="Query">The query as it was sent, without the question mark.</param>

@@ -3,6 +3,7 @@ using System.Net;
 using System.Security.Claims;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Serialization;
+using ClusterActors.Abstractions.Handlers;
 
 namespace ClusterActors.Actors.Worker;
 

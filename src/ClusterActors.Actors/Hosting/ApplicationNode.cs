@@ -7,6 +7,7 @@ using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Store.Files;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,13 +1,13 @@
 using System.Reflection;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Actors.Worker;
+using ClusterActors.Backup.Handler;
 using ClusterActors.Worker;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Actors.Hosting;
 
 /// <summary>Finds the handler that <c>worker.handler</c> names.</summary>
-[EditorBrowsable(Never)]
-public static class BusinessHandlers
+internal static class BusinessHandlers
 {
     /// <summary>Creates a built-in handler, or a custom one from its type name.</summary>
     /// <param name="name">
@@ -112,8 +112,7 @@ public static class BusinessHandlers
 }
 
 /// <summary>Sends every message to all clients of the worker, the sender included (PROTOCOL.md section 8): handler <c>broadcast</c>.</summary>
-[EditorBrowsable(Never)]
-public sealed class BroadcastHandler : IBusinessHandler
+internal sealed class BroadcastHandler : IBusinessHandler
 {
     private IBusinessHost? _host;
 
@@ -128,8 +127,7 @@ public sealed class BroadcastHandler : IBusinessHandler
 }
 
 /// <summary>Returns every message unchanged (PROTOCOL.md section 8): handler <c>echo</c>.</summary>
-[EditorBrowsable(Never)]
-public sealed class EchoHandler : IBusinessHandler
+internal sealed class EchoHandler : IBusinessHandler
 {
     /// <inheritdoc/>
     public bool NeverBlocks => true;

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using ClusterActors.Actors.Applications;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Routing;

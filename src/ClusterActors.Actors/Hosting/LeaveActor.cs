@@ -1,7 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;

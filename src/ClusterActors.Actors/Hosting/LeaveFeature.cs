@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
@@ -9,6 +8,7 @@ using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Hosting;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Actors.Hosting;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using ClusterActors.Core;
 
 namespace ClusterActors.Actors.Hosting;
 
@@ -51,6 +52,6 @@ internal static class SharedSystemCheck
 
         return false;
 
-        static bool IsOfNode(string? value) => value?.Contains(", ClusterActors.Actors\"", StringComparison.Ordinal) == true;
+        static bool IsOfNode(string? value) => value?.Contains(", ClusterActors.", StringComparison.Ordinal) == true;
     }
 }

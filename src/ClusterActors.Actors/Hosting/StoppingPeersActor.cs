@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;

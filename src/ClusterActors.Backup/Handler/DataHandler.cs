@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Backup.Handler;
 using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Sessions;
 
-namespace ClusterActors.Actors.Data;
+namespace ClusterActors.Backup.Handler;
 
 /// <summary>
 /// The built-in handler <c>data</c>. It serves this worker's local store and any adopted stores to clients (PROTOCOL.md
@@ -12,8 +12,7 @@ namespace ClusterActors.Actors.Data;
 /// </summary>
 /// <remarks>Writes are submitted from the event loop, one batch per round. Reads may block and run on worker threads.</remarks>
 /// <param name="origins">The stores to serve.</param>
-[EditorBrowsable(Never)]
-public sealed class DataHandler(IDataOrigins origins) : IBusinessHandler, IRunsOnStoreLoop
+internal sealed class DataHandler(IDataOrigins origins) : IBusinessHandler, IRunsOnStoreLoop
 {
     private readonly ServedData _data = new(origins);
 

@@ -1,9 +1,6 @@
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Replication.Primaries;
 using ClusterActors.Store.Files;
 

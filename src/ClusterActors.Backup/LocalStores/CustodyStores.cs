@@ -1,8 +1,8 @@
-using ClusterActors.Actors.Backup;
 using ClusterActors.Core;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Files;
 
 namespace ClusterActors.Backup.LocalStores;

@@ -1,10 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 

@@ -3,7 +3,7 @@ using System.Text.Unicode;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Core.Certificates;

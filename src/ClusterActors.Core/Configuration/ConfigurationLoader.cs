@@ -118,10 +118,19 @@ public static class ConfigurationLoader
         new([new ConfigurationError(source, string.Empty, null, problem, string.Empty)]);
 }
 
-/// <summary>A validated configuration.</summary>
-/// <param name="Settings">The section <c>clusterActors</c>.</param>
-/// <param name="Akka">The section <c>akka</c> for the actor system; empty if there is none.</param>
-public sealed record LoadedConfiguration(NodeSettings Settings, Config Akka);
+/// <summary>A validated configuration, which you pass to <c>AddClusterActors</c>.</summary>
+public sealed record LoadedConfiguration
+{
+    internal LoadedConfiguration(NodeSettings settings, Config akka) => (Settings, Akka) = (settings, akka);
+
+    /// <summary>The section <c>clusterActors</c>.</summary>
+    internal NodeSettings Settings { get; init; }
+
+    /// <summary>The section <c>akka</c> for the actor system; empty if there is none.</summary>
+    internal Config Akka { get; init; }
+
+    internal void Deconstruct(out NodeSettings settings, out Config akka) => (settings, akka) = (Settings, Akka);
+}
 
 /// <summary>One error in a configuration.</summary>
 /// <param name="Source">The location: a file and line, <c>--set key=value</c>, or the name that the caller gave.</param>

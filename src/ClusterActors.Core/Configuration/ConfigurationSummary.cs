@@ -1,15 +1,12 @@
 using System.Globalization;
 using System.Net;
-using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
-using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Describes a configuration for <c>check-config</c> and the startup log.</summary>
-[EditorBrowsable(Never)]
-public static class ConfigurationSummary
+internal static class ConfigurationSummary
 {
     private const int MaxUnused = 10;
 
@@ -258,5 +255,4 @@ public static class ConfigurationSummary
 /// <param name="Value">The value in effect, as written.</param>
 /// <param name="Default">The default, as written in reference.hocon.</param>
 /// <param name="Source">Where the value was written.</param>
-[EditorBrowsable(Never)]
-public sealed record ChangedSetting(string Key, string Value, string Default, string Source);
+internal sealed record ChangedSetting(string Key, string Value, string Default, string Source);

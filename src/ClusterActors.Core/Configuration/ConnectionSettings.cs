@@ -1,10 +1,7 @@
-using ClusterActors.Core.Configuration;
-
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>connection</c>: the limits of each connection, on client ports and on the cluster port.</summary>
-[EditorBrowsable(Never)]
-public sealed record ConnectionSettings
+internal sealed record ConnectionSettings
 {
     private const int KiB = 1024;
     private const int MiB = 1024 * KiB;
@@ -138,8 +135,7 @@ public sealed record ConnectionSettings
 }
 
 /// <summary>The I/O engine: <c>connection.engine</c>.</summary>
-[EditorBrowsable(Never)]
-public enum ConnectionEngine
+internal enum ConnectionEngine
 {
     /// <summary>The fastest engine on this platform.</summary>
     Auto,
@@ -152,8 +148,7 @@ public enum ConnectionEngine
 }
 
 /// <summary>Section <c>links</c>: connections between servers, on the cluster port.</summary>
-[EditorBrowsable(Never)]
-public sealed record LinkSettings
+internal sealed record LinkSettings
 {
     /// <summary>The delay before the first reconnect, 10 ms - 1 h. It doubles with each attempt. Key <c>redialMin</c>.</summary>
     public required TimeSpan RedialMin { get; init; }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Core.Configuration;
 

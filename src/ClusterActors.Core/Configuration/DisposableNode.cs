@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Security.Cryptography;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 
 namespace ClusterActors.Core.Configuration;

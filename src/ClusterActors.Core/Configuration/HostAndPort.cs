@@ -2,11 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>The host and port of a server.</summary>
-[EditorBrowsable(Never)]
-public readonly partial record struct HostAndPort
+internal readonly partial record struct HostAndPort
 {
     /// <summary>Creates an address.</summary>
     /// <param name="host">IP address without brackets, or DNS name.</param>

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Text;
-using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>http</c>: the port for the dashboard, the HTTP API and monitoring.</summary>
-[EditorBrowsable(Never)]
-public sealed record HttpSettings
+internal sealed record HttpSettings
 {
     /// <summary>Whether the port is opened. Key <c>enabled</c>, on or off.</summary>
     public required bool Enabled { get; init; }

@@ -1,12 +1,12 @@
 using System.Net;
 using Akka.Configuration;
-using ClusterActors.Core.Configuration;
+using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>clusterActors</c>: the settings of a node. The defaults are in <c>reference.hocon</c> only.</summary>
-public sealed record NodeSettings
+internal sealed record NodeSettings
 {
     /// <summary>
     /// The node id, stable across restarts: 1-64 characters of <c>A-Z a-z 0-9 . _ : -</c>. Key <c>node</c>. The default is the
@@ -198,8 +198,7 @@ public sealed record NodeSettings
 
 /// <summary>A node's role in the fleet. The numbers are the values of <c>clustersRole</c>.</summary>
 [Flags]
-[EditorBrowsable(Never)]
-public enum NodeRole
+internal enum NodeRole
 {
     /// <summary>No role. It cannot be configured.</summary>
     None = 0,
@@ -215,8 +214,7 @@ public enum NodeRole
 }
 
 /// <summary>Section <c>allocation</c>: how a manager assigns clients to workers (PROTOCOL.md section 4, action 0).</summary>
-[EditorBrowsable(Never)]
-public sealed record AllocationSettings
+internal sealed record AllocationSettings
 {
     /// <summary>How long a connection slot stays reserved for a client, 1 s - 10 min. Key <c>leaseTime</c>.</summary>
     public required TimeSpan LeaseTime { get; init; }
@@ -232,8 +230,7 @@ public sealed record AllocationSettings
 }
 
 /// <summary>Section <c>authority</c>: leader election.</summary>
-[EditorBrowsable(Never)]
-public sealed record AuthorityLeaseSettings
+internal sealed record AuthorityLeaseSettings
 {
     /// <summary>
     /// How long the voters wait for a silent leader, 2 s - 5 min. Use the same value on every node. Key <c>lease</c>.
@@ -247,8 +244,7 @@ public sealed record AuthorityLeaseSettings
 }
 
 /// <summary>Section <c>backup</c>: how workers replicate each other's data.</summary>
-[EditorBrowsable(Never)]
-public sealed record BackupSettings
+internal sealed record BackupSettings
 {
     private const int MaxReplicas = 7;
     private const int MinKeep = 64 << 20;
@@ -300,8 +296,7 @@ public sealed record BackupSettings
 }
 
 /// <summary>The addresses that the client ports listen on. Key <c>bind</c>.</summary>
-[EditorBrowsable(Never)]
-public enum BindScope
+internal enum BindScope
 {
     /// <summary>Loopback if the advertised address is a loopback address; otherwise all addresses.</summary>
     Auto,
@@ -319,8 +314,7 @@ public enum BindScope
 }
 
 /// <summary>Section <c>compat</c>: compatibility with CshBBrain servers and their clients (PROTOCOL.md section 5).</summary>
-[EditorBrowsable(Never)]
-public sealed record CompatSettings
+internal sealed record CompatSettings
 {
     /// <summary>The format of an allocation reply. Key <c>allocationReply</c>.</summary>
     public required AllocationReply AllocationReply { get; init; }
@@ -348,8 +342,7 @@ public sealed record CompatSettings
 }
 
 /// <summary>Section <c>log</c>: how a node writes its log.</summary>
-[EditorBrowsable(Never)]
-public sealed record LogSettings
+internal sealed record LogSettings
 {
     /// <summary>Whether each line is a JSON object, for programs that collect logs. Key <c>format</c>, text or json.</summary>
     public required bool IsJson { get; init; }
@@ -361,8 +354,7 @@ public sealed record LogSettings
 }
 
 /// <summary>Section <c>manager</c>: a manager's registry of nodes.</summary>
-[EditorBrowsable(Never)]
-public sealed record ManagerSettings
+internal sealed record ManagerSettings
 {
     /// <summary>How long a node may be unreachable before it is marked as gone, 1 s - 1 d. Key <c>forgetAfter</c>.</summary>
     public required TimeSpan ForgetAfter { get; init; }
@@ -386,8 +378,7 @@ public sealed record ManagerSettings
 }
 
 /// <summary>Section <c>report</c>: a worker's reports to its managers (PROTOCOL.md section 4, action 1).</summary>
-[EditorBrowsable(Never)]
-public sealed record ReportSettings
+internal sealed record ReportSettings
 {
     /// <summary>Time between two reports to every manager, 100 ms - 1 h. Key <c>interval</c>.</summary>
     public required TimeSpan Interval { get; init; }
@@ -399,8 +390,7 @@ public sealed record ReportSettings
 }
 
 /// <summary>Section <c>store</c>: a worker's local store.</summary>
-[EditorBrowsable(Never)]
-public sealed record StoreSettings
+internal sealed record StoreSettings
 {
     private const int MinSegment = 1 << 20;
     private const int MaxBytes = 1 << 30;

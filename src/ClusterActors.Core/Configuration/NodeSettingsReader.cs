@@ -1,5 +1,4 @@
 using System.Net;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 
 namespace ClusterActors.Core.Configuration;

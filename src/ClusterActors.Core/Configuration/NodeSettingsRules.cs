@@ -1,5 +1,4 @@
 using System.Net;
-using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Core.Configuration;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Core.Configuration;

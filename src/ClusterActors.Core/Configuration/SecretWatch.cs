@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
 
 namespace ClusterActors.Core.Configuration;
 

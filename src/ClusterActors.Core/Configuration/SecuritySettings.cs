@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using System.Net;
-using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Store.Files;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>security</c>: who may connect to this node, and how they authenticate (PROTOCOL.md section 6).</summary>
-[EditorBrowsable(Never)]
-public sealed record SecuritySettings
+internal sealed record SecuritySettings
 {
     /// <summary>The secret that all nodes share; <see langword="null"/> disables authentication. Key <c>secretFile</c>.</summary>
     public required SharedSecret? Secret { get; init; }

@@ -3,7 +3,6 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Net;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Protocol.Access;
 

@@ -1,11 +1,9 @@
 using ClusterActors.Core.Certificates;
-using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>tls</c>: TLS on the client ports.</summary>
-[EditorBrowsable(Never)]
-public sealed record TlsSettings
+internal sealed record TlsSettings
 {
     /// <summary>
     /// The settings of ports without an override; <see langword="null"/> for no TLS. Keys <c>certificate</c> and so on.
@@ -34,8 +32,7 @@ public sealed record TlsSettings
 }
 
 /// <summary>The certificate of a port and its policy for client certificates.</summary>
-[EditorBrowsable(Never)]
-public sealed record PortTlsSettings
+internal sealed record PortTlsSettings
 {
     private const string PathOrNone = "the path of a file, or empty";
 
@@ -135,8 +132,7 @@ public sealed record PortTlsSettings
 }
 
 /// <summary>The policy for client certificates: <c>tls.clientCertificates</c>.</summary>
-[EditorBrowsable(Never)]
-public enum ClientCertificateDemand
+internal enum ClientCertificateDemand
 {
     /// <summary>No certificate is requested.</summary>
     Off,

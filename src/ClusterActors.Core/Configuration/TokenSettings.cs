@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>tokens</c>: how clients authenticate with JSON Web Tokens (RFC 7519).</summary>
-[EditorBrowsable(Never)]
-public sealed record TokenSettings
+internal sealed record TokenSettings
 {
     private const string KeysKey = "keys";
     private const string IssuerKey = "issuer";

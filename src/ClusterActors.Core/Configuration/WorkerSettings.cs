@@ -1,10 +1,7 @@
-using ClusterActors.Core.Configuration;
-
-namespace ClusterActors.Actors.Configuration;
+namespace ClusterActors.Core.Configuration;
 
 /// <summary>Section <c>worker</c>: how clients are served.</summary>
-[EditorBrowsable(Never)]
-public sealed record WorkerSettings
+internal sealed record WorkerSettings
 {
     private static readonly string[] BuiltInHandlers = ["data", "store", "chat", "echo", "broadcast"];
 
@@ -112,8 +109,7 @@ public sealed record WorkerSettings
 }
 
 /// <summary>Section <c>worker.limits</c>: connection and rate limits for clients. 0 means no limit.</summary>
-[EditorBrowsable(Never)]
-public sealed record ClientLimitSettings
+internal sealed record ClientLimitSettings
 {
     private const string BytesPerSecondKey = "bytesPerSecond";
 
@@ -163,8 +159,7 @@ public sealed record ClientLimitSettings
 }
 
 /// <summary>Section <c>worker.groups</c>: limits for the groups that a handler adds clients to.</summary>
-[EditorBrowsable(Never)]
-public sealed record GroupSettings
+internal sealed record GroupSettings
 {
     /// <summary>The maximum number of groups per client, 1-100,000. Key <c>perClient</c>.</summary>
     public required int PerClient { get; init; }
@@ -200,8 +195,7 @@ public sealed record GroupSettings
 }
 
 /// <summary>Where the handler runs: <c>worker.execution</c>.</summary>
-[EditorBrowsable(Never)]
-public enum HandlerExecution
+internal enum HandlerExecution
 {
     /// <summary>
     /// On the event loop if the handler declares that it does not block for the message; otherwise on a worker thread.

@@ -1,5 +1,5 @@
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Transport.Listening;
 
 namespace ClusterActors.Core.Hosting;

@@ -2,16 +2,14 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Hosting;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Actors;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
-using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Loops;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>A part of a node that starts itself. It finds its dependencies in the context, and adds what others may use.</summary>
 internal interface INodeFeature

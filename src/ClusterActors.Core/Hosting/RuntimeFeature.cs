@@ -1,7 +1,6 @@
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Transport.Loops;
 
 namespace ClusterActors.Core.Hosting;

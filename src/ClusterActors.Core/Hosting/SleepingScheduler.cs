@@ -4,9 +4,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
-using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>
 /// Runs an actor system's timers on a thread that sleeps until the next one is due. Akka's own scheduler wakes two threads at

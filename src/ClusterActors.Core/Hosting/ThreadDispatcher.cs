@@ -1,8 +1,7 @@
 using Akka.Configuration;
 using Akka.Dispatch;
-using ClusterActors.Core;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Core.Hosting;
 
 /// <summary>
 /// Runs an actor that blocks on disk I/O on a dedicated thread. Unlike Akka's PinnedDispatcher, the thread sleeps without

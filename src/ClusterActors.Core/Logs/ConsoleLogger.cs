@@ -1,10 +1,9 @@
 using System.Text;
 using Akka.Event;
 using Akka.Util;
-using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// Writes the log to the console (<c>akka.stdout-logger-class</c>). It uses colours only on a terminal, and only those that are

@@ -2,12 +2,11 @@ using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
 using Akka.Hosting.Logging;
-using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using Microsoft.Extensions.Logging;
 using AkkaLevel = Akka.Event.LogLevel;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// Forwards the log to the host's <see cref="ILogger"/>, with the named values and the actor's path as <c>ActorPath</c>. The
@@ -16,7 +15,6 @@ namespace ClusterActors.Actors.Logs;
 internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
     private const string Format = "{OriginalFormat}"; // The key of the message template.
-    private const string Unfiltered = "Unfiltered"; // A category for which users have no filter.
 
     private readonly Dictionary<Type, ILogger> _loggers = [];
     private readonly Dictionary<string, ILogger> _named = [];
@@ -52,14 +50,13 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
     private ILogger Named(string category) =>
         _named.TryGetValue(category, out var logger) ? logger : _named[category] = new GuardedLogger(_factory.CreateLogger(category));
 
-    /// <summary>A line without a type was released under a category of Akka. It stays there if a filter for that category applies to it.</summary>
-    private ILogger LoggerOf(LogEvent entry, Microsoft.Extensions.Logging.LogLevel level)
+    private ILogger LoggerOf(LogEvent entry)
     {
-        if (!_loggers.TryGetValue(entry.LogClass, out var released))
-            _loggers.Add(entry.LogClass, released = CreateLogger(entry.LogClass));
-        return LogCategories.OfUntyped(entry.LogClass, entry.LogSource) is { } category && released.IsEnabled(level) == Named(Unfiltered).IsEnabled(level)
-            ? Named(category)
-            : released;
+        if (LogCategories.OfUntyped(entry.LogClass, entry.LogSource) is { } category)
+            return Named(category);
+        if (!_loggers.TryGetValue(entry.LogClass, out var logger))
+            _loggers.Add(entry.LogClass, logger = CreateLogger(entry.LogClass));
+        return logger;
     }
 
     // After an exception, Akka would restart this actor and log that, which would throw again for ever.
@@ -79,7 +76,7 @@ internal sealed class HostLogger : UntypedActor, IRequiresMessageQueue<ILoggerMe
     {
         // The host reports its own shutdown. Akka's line speaks of an exit code that it does not set.
         var level = LevelOf(entry is Info && entry.LogClass == typeof(CoordinatedShutdown) ? AkkaLevel.DebugLevel : entry.LogLevel());
-        var logger = LoggerOf(entry, level);
+        var logger = LoggerOf(entry);
         if (!logger.IsEnabled(level))
             return;
         var text = entry.Message?.ToString() ?? "";

@@ -5,9 +5,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Unicode;
 using Akka.Event;
-using ClusterActors.Core.Logs;
 
-namespace ClusterActors.Actors.Logs;
+namespace ClusterActors.Core.Logs;
 
 /// <summary>
 /// Writes one JSON object per line to the console (<c>log.format = json</c>): <c>time</c>, <c>level</c>, <c>source</c>,

@@ -1,4 +1,4 @@
-namespace ClusterActors.Actors.Telemetry;
+namespace ClusterActors.Core.Telemetry;
 
 /// <summary>The counters of a worker's clients.</summary>
 internal enum ClientCount

@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Worker;
+namespace ClusterActors.Core.Worker;
 
 /// <summary>Commands for the worker actor.</summary>
-[EditorBrowsable(Never)]
-public static class WorkerCommands
+internal static class WorkerCommands
 {
     /// <summary>Closes all client ports but not their connections. The reply is <see cref="WorkerEvents.PortsClosed"/>.</summary>
     public sealed record ClosePorts : INoSerializationVerificationNeeded
@@ -38,8 +36,7 @@ public static class WorkerCommands
 }
 
 /// <summary>Events that the worker actor receives and sends.</summary>
-[EditorBrowsable(Never)]
-public static class WorkerEvents
+internal static class WorkerEvents
 {
     /// <summary>A client presented the lease of its allocation when it connected.</summary>
     /// <param name="Lease">The token.</param>
@@ -74,8 +71,7 @@ public static class WorkerEvents
 }
 
 /// <summary>Queries for the worker actor.</summary>
-[EditorBrowsable(Never)]
-public static class WorkerQueries
+internal static class WorkerQueries
 {
     /// <summary>Requests a <see cref="Status"/>. Each lease is reported once. At startup the reply waits for the ports.</summary>
     public sealed record Describe : INoSerializationVerificationNeeded

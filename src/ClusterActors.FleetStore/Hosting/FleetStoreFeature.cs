@@ -1,8 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.FleetStore.Inventory;

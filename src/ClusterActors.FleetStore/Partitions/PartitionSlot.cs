@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.FleetStore.Placement;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Actors.Data;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Messages;

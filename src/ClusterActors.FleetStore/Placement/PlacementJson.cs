@@ -2,8 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Rules;
 

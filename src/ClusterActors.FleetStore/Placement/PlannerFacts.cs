@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.FleetStore.Placement;

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Partitions;
+using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 

@@ -1,8 +1,5 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Configuration;

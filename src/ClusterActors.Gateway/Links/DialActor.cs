@@ -1,9 +1,8 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net.Sockets;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Dialing;

@@ -1,8 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.Protocol.Messages;

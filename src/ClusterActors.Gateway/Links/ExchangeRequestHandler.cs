@@ -1,7 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
 using ConnectionSettings = ClusterActors.Transport.Connections.ConnectionSettings;

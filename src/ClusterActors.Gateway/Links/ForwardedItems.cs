@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Transport.Connections;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Net;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;

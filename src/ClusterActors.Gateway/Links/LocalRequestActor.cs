@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Gateway.Links;

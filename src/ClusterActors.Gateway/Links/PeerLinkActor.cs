@@ -1,7 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Frames;

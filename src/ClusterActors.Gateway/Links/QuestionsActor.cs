@@ -1,7 +1,6 @@
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;

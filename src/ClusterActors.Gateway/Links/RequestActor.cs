@@ -1,9 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Backup;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Gateway.Links;

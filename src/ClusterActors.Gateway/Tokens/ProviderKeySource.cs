@@ -1,5 +1,4 @@
 using System.Text.Json;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol;

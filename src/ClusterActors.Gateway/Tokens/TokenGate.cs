@@ -3,7 +3,6 @@ using System.Net;
 using System.Security.Claims;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;

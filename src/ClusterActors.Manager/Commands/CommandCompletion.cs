@@ -1,13 +1,12 @@
 using System.Globalization;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 
 namespace ClusterActors.Manager.Commands;
 

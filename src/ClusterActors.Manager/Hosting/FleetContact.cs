@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;

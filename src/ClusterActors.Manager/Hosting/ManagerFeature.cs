@@ -1,8 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
@@ -18,7 +16,7 @@ namespace ClusterActors.Manager.Hosting;
 /// <summary>Starts leader election and the manager, and routes their requests.</summary>
 internal sealed class ManagerFeature : INodeFeature
 {
-    public static ClusterActors.Actors.Manager.ManagerSettings ToManager(NodeSettings settings) => new()
+    public static ClusterActors.Manager.Registry.ManagerSettings ToManager(NodeSettings settings) => new()
     {
         Node = settings.Node,
         LeaseTime = settings.Allocation.LeaseTime,

@@ -1,10 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Registers;

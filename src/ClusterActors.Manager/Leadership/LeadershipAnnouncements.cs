@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Rules;
 

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Rules;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Manager.Leadership;

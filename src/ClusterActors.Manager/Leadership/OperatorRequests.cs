@@ -1,7 +1,7 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol;

@@ -1,11 +1,11 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Rules;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Manager.Leadership;

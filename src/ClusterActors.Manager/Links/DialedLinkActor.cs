@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Registers;

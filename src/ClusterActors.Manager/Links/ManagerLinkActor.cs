@@ -1,11 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Inventory;

@@ -1,11 +1,10 @@
 using System.Buffers;
 using System.Globalization;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Manager.Links;

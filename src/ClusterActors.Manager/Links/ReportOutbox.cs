@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Registry;
 
 namespace ClusterActors.Manager.Links;
 

@@ -1,14 +1,13 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager.Leadership;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 

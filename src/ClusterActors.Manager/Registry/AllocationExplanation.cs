@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
 using ClusterActors.Protocol.Messages;
 

@@ -1,9 +1,8 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

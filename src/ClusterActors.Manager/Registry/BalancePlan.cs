@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Manager.Registry;

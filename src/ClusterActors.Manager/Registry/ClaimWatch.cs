@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Manager.Registry;

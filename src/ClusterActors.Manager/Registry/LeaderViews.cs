@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerQueries;
-using ManagerSettings = ClusterActors.Actors.Manager.ManagerSettings;
+using static ClusterActors.Manager.Registry.ManagerQueries;
+using ManagerSettings = ClusterActors.Manager.Registry.ManagerSettings;
 
 namespace ClusterActors.Manager.Registry;
 

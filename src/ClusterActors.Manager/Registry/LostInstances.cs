@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -1,16 +1,15 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -1,13 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Events about servers and links that the gateway sends to the manager, and the manager's receipts.</summary>
-[EditorBrowsable(Never)]
-public static class ManagerEvents
+internal static class ManagerEvents
 {
     /// <summary>Marks an event that is sent to the manager.</summary>
     public interface IManagerEvent;

@@ -1,10 +1,9 @@
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -2,11 +2,10 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>Queries to the manager, and their replies.</summary>
-[EditorBrowsable(Never)]
-public static class ManagerQueries
+internal static class ManagerQueries
 {
     /// <summary>Marks a query to the manager.</summary>
     public interface IManagerQuery;

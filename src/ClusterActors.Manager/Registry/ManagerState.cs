@@ -1,12 +1,11 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Leadership;
-using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>
 /// The manager's immutable state. <see cref="ReportIntake"/>, <see cref="Departures"/>, <see cref="Allocation"/>,
@@ -110,8 +109,7 @@ internal sealed record ManagerState
 }
 
 /// <summary>The manager's settings. The defaults are in <c>reference.hocon</c>.</summary>
-[EditorBrowsable(Never)]
-public sealed record ManagerSettings
+internal sealed record ManagerSettings
 {
     /// <summary>A server that is silent for more than this many report intervals is late.</summary>
     public const int IntervalsUntilLate = 3;

@@ -1,8 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

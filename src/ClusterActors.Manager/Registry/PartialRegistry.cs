@@ -1,8 +1,7 @@
-using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Globalization;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using ClusterActors.Gateway;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Manager.Leadership.Files;

@@ -1,13 +1,12 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
-using ClusterActors.Manager.Registry;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 
-namespace ClusterActors.Actors.Manager;
+namespace ClusterActors.Manager.Registry;
 
 /// <summary>
 /// The servers by node id, with indexes for node by link, eligible and doubtful workers, and counts per standing. Immutable;
@@ -137,8 +136,7 @@ internal readonly record struct ServerHash(string Node, ulong Hash);
 /// <param name="Kind">The kind of server, which determines how long it may be silent before it is late.</param>
 /// <param name="Ip">The address that is advertised to other servers and clients.</param>
 /// <param name="ClustersPort">Its cluster port, or 0 if it sent none (PROTOCOL.md section 5).</param>
-[EditorBrowsable(Never)]
-public sealed record LinkedServer(LinkId Link, PeerKind Kind, string Ip, int ClustersPort);
+internal sealed record LinkedServer(LinkId Link, PeerKind Kind, string Ip, int ClustersPort);
 
 /// <summary>
 /// A second server that reports under a registered node id. <paramref name="Run"/> is null if it sends no run id.

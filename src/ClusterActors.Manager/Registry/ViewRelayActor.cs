@@ -1,6 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using ClusterActors.Gateway;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Registry;
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Core.Hosting;

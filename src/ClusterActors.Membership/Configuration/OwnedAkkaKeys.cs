@@ -1,5 +1,5 @@
 using System.Net;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 
 namespace ClusterActors.Membership.Configuration;

@@ -1,8 +1,6 @@
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Membership;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;

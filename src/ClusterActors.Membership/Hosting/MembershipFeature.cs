@@ -1,9 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Membership;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;

@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Transport.Dialing;
 using ClusterActors.Transport.Listening;

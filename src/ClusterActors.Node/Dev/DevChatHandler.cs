@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Client;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Node.Run;

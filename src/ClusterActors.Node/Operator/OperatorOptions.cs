@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Messages;
 

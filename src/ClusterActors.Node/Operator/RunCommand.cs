@@ -1,6 +1,6 @@
 using System.CommandLine;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Membership.Configuration;
 using ClusterActors.Node.Run;

@@ -1,5 +1,4 @@
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Node.Run;

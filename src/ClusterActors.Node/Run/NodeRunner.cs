@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Logs;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Logs;

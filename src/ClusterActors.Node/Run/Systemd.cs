@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Sockets;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using ClusterActors.Protocol;
 using Microsoft.Extensions.Hosting.Systemd;
 

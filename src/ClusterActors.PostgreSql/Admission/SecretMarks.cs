@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 

@@ -1,5 +1,4 @@
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;

@@ -11,8 +11,7 @@ namespace ClusterActors.Protocol.Access;
 /// nonces of both sides, so it cannot be replayed or reflected. On an encrypted link it also covers the listener's
 /// certificate, which defeats a man in the middle.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class AccessProof
+internal static class AccessProof
 {
     /// <summary>Computes the listener's proof: <c>HMAC-SHA256(secret, "listener" + Key + Nonce + Binding)</c>.</summary>
     /// <param name="secret">The secret of the scope that the dialer claims.</param>
@@ -70,8 +69,7 @@ public static class AccessProof
 /// <summary>The challenge that a listener adds to its handshake response (PROTOCOL.md section 6).</summary>
 /// <param name="Nonce">The listener's nonce.</param>
 /// <param name="Proof">The listener's own proof; see <see cref="AccessProof.OfListener"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record AccessChallenge(string Nonce, string Proof)
+internal sealed record AccessChallenge(string Nonce, string Proof)
 {
     /// <summary>The listener's proof of its second secret, if it has one.</summary>
     public string? SecondProof { get; init; }
@@ -85,16 +83,16 @@ public sealed record AccessChallenge(string Nonce, string Proof)
 public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string Node)
 {
     /// <summary>The <c>seq</c> of the dialer's proof, which identifies the reply to it.</summary>
-    public const string Seq = "proof";
+    internal const string Seq = "proof";
 
     /// <summary>Returns the secrets to use in place of <see cref="Secret"/>, for a dialer whose secrets are rotated.</summary>
-    public Func<IReadOnlyList<SharedSecret>>? Source { get; init; }
+    internal Func<IReadOnlyList<SharedSecret>>? Source { get; init; }
 
     /// <summary>The secrets that the dialer can prove now, the preferred one first.</summary>
-    public IReadOnlyList<SharedSecret> Secrets => Source?.Invoke() ?? [Secret];
+    internal IReadOnlyList<SharedSecret> Secrets => Source?.Invoke() ?? [Secret];
 
     /// <summary>Adds <c>Auth</c> to a handshake request, except for CshBBrain servers, which do not support it.</summary>
-    public HandshakeRequest Ask(HandshakeRequest request)
+    internal HandshakeRequest Ask(HandshakeRequest request)
     {
         ArgumentNullException.ThrowIfNull(request);
         return request.IsCshBBrain ? request : request with { Auth = Scope };
@@ -106,7 +104,7 @@ public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string No
     /// <param name="binding">SHA-256 of the listener's certificate in base64; empty where the link is not encrypted.</param>
     /// <param name="proof">The request to send as the first message.</param>
     /// <returns>Whether the listener knows the secret.</returns>
-    public bool TryAnswer(HandshakeRequest sent, AccessChallenge challenge, string binding, [NotNullWhen(true)] out AuthenticateRequest? proof) =>
+    internal bool TryAnswer(HandshakeRequest sent, AccessChallenge challenge, string binding, [NotNullWhen(true)] out AuthenticateRequest? proof) =>
         Answer(sent, challenge, binding, out proof) is not null && proof is not null;
 
     /// <summary>Verifies the listener's proofs, and creates the dialer's with the first secret that both sides know.</summary>
@@ -115,7 +113,7 @@ public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string No
     /// <param name="binding">As for <see cref="TryAnswer"/>.</param>
     /// <param name="proof">The request to send as the first message.</param>
     /// <returns>The proofs of the link; <see langword="null"/> if the listener knows none of the secrets.</returns>
-    public LinkProofs? Answer(HandshakeRequest sent, AccessChallenge challenge, string binding, out AuthenticateRequest? proof)
+    internal LinkProofs? Answer(HandshakeRequest sent, AccessChallenge challenge, string binding, out AuthenticateRequest? proof)
     {
         ArgumentNullException.ThrowIfNull(sent);
         ArgumentNullException.ThrowIfNull(challenge);

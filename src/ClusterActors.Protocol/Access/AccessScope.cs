@@ -18,8 +18,7 @@ public enum AccessScope
 }
 
 /// <summary>The names of scopes on the wire (PROTOCOL.md section 6).</summary>
-[EditorBrowsable(Never)]
-public static class AccessScopeWords
+internal static class AccessScopeWords
 {
     /// <summary>All scopes, for error messages.</summary>
     internal const string All = "node, operator or viewer";

@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol.Access;
 /// Tracks which secrets the peer of an open link has proven, so that the link can outlive the secret that opened it
 /// (PROTOCOL.md section 6.1). Each side announces a proof for every secret that it accepts. Thread-safe.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class LinkProofs
+internal sealed class LinkProofs
 {
     private const int MaxSecrets = 2;
     private const int ProofLength = 44;

@@ -170,8 +170,7 @@ internal ref struct BackupLine(ReadOnlySpan<byte> line, ReadOnlySpan<byte> body)
 /// <param name="Origin">The store's name, which is the node id of the worker that created it.</param>
 /// <param name="Node">Node id of the requesting worker.</param>
 /// <param name="Use">The purpose of the link.</param>
-[EditorBrowsable(Never)]
-public sealed record BackupStreamRequest(string Origin, string Node, StreamUse Use) : Message
+internal sealed record BackupStreamRequest(string Origin, string Node, StreamUse Use) : Message
 {
     internal const int Action = 40;
     internal const int MinLeaseMs = 1_000;

@@ -9,8 +9,7 @@ namespace ClusterActors.Protocol.Backup;
 /// A message between two workers about one origin, on a link opened by <see cref="BackupStreamRequest"/> (PROTOCOL.md
 /// section 4.10). Records have the same bytes as in the log. Keys are bytes, and numbers are non-negative.
 /// </summary>
-[EditorBrowsable(Never)]
-public abstract record BackupMessage
+internal abstract record BackupMessage
 {
     /// <summary>Maximum size of a message: 16 MiB.</summary>
     public const int MaxBytes = 16 * 1024 * 1024;
@@ -171,8 +170,7 @@ public abstract record BackupMessage
 }
 
 /// <summary>Why a replica refused a message (PROTOCOL.md section 4.10).</summary>
-[EditorBrowsable(Never)]
-public enum AckRefusal
+internal enum AckRefusal
 {
     /// <summary>It has accepted a newer term, so the sender is no longer the primary.</summary>
     Fenced,
@@ -188,8 +186,7 @@ public enum AckRefusal
 }
 
 /// <summary>What to fetch from a store (PROTOCOL.md section 4.10).</summary>
-[EditorBrowsable(Never)]
-public enum FetchKind
+internal enum FetchKind
 {
     /// <summary>The entries, in key order.</summary>
     Entries,
@@ -204,8 +201,7 @@ public enum FetchKind
 /// </summary>
 /// <param name="Ownership">The ownership number from the origin's register.</param>
 /// <param name="Start">Counts the primary's starts within that ownership.</param>
-[EditorBrowsable(Never)]
-public readonly record struct PeerTerm(long Ownership, long Start) : IComparable<PeerTerm>
+internal readonly record struct PeerTerm(long Ownership, long Start) : IComparable<PeerTerm>
 {
     /// <summary>Whether the first term is older.</summary>
     public static bool operator <(PeerTerm one, PeerTerm other) => one.CompareTo(other) < 0;
@@ -250,8 +246,7 @@ public readonly record struct PeerTerm(long Ownership, long Start) : IComparable
 }
 
 /// <summary>The purpose of a link between workers (PROTOCOL.md section 4.10).</summary>
-[EditorBrowsable(Never)]
-public enum StreamUse
+internal enum StreamUse
 {
     /// <summary>A primary sends its records to a replica.</summary>
     Copy,

@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol.Backup;
 /// Reads backup messages (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>, LF, body. Use one
 /// reader per link, because it caches the peer's store ids.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class BackupMessageReader
+internal sealed class BackupMessageReader
 {
     private const int CheckBytes = 15;
 

@@ -10,8 +10,7 @@ namespace ClusterActors.Protocol.Backup;
 /// Writes backup messages as whole frames (PROTOCOL.md section 4.10): <c>action=N&amp;name=value...&amp;check=xxxxxxxx</c>,
 /// LF, body. Use one writer per link, because it reuses its line buffer.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class BackupMessageWriter
+internal sealed class BackupMessageWriter
 {
     private readonly ArrayBufferWriter<byte> _line = new();
 

@@ -2,8 +2,7 @@ namespace ClusterActors.Protocol.Data;
 
 /// <summary>A reply from the <c>data</c> handler (PROTOCOL.md section 8), as a client reads it.</summary>
 /// <param name="IsOk">Whether the request succeeded.</param>
-[EditorBrowsable(Never)]
-public sealed record DataReply(bool IsOk)
+internal sealed record DataReply(bool IsOk)
 {
     /// <summary>The <c>seq</c> of the request.</summary>
     public string? Seq { get; init; }
@@ -31,7 +30,7 @@ public sealed record DataReply(bool IsOk)
 }
 
 /// <summary>The values of <c>code</c> in replies from the <c>data</c> handler (PROTOCOL.md section 8). A peer may send others.</summary>
-public static class DataCode
+internal static class DataCode
 {
     /// <summary>The request is malformed or a parameter is invalid.</summary>
     public const string BadRequest = "bad-request";
@@ -67,8 +66,7 @@ public static class DataCode
 /// <summary>The error of a failed request.</summary>
 /// <param name="Code">One of <see cref="DataCode"/>.</param>
 /// <param name="Msg">A human-readable message.</param>
-[EditorBrowsable(Never)]
-public readonly record struct DataFailure(string Code, string Msg);
+internal readonly record struct DataFailure(string Code, string Msg);
 
 /// <summary>A change notification for a watcher (PROTOCOL.md section 8), as a client reads it.</summary>
 /// <param name="Kind">What happened to the entry.</param>

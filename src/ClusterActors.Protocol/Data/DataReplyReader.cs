@@ -5,8 +5,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Data;
 
 /// <summary>Reads replies (<c>ok=</c>) and pushes (<c>event=</c>) from the <c>data</c> handler (PROTOCOL.md section 8).</summary>
-[EditorBrowsable(Never)]
-public static class DataReplyReader
+internal static class DataReplyReader
 {
     /// <summary>Reads a message; never throws.</summary>
     /// <param name="isBinary">Whether the message is binary, in which case the value follows a line feed.</param>

@@ -9,8 +9,7 @@ namespace ClusterActors.Protocol.Data;
 /// <c>ok=0&amp;seq=...&amp;code=...&amp;msg=...</c> and <c>event=...</c>. The caller chooses text or binary; see
 /// <see cref="IsText"/>.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class DataReplyWriter
+internal static class DataReplyWriter
 {
     /// <summary>Returns whether a value fits a text message: it is UTF-8 and stays within the size limit when escaped.</summary>
     public static bool IsText(ReadOnlySpan<byte> value) =>

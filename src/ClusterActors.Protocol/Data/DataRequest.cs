@@ -10,8 +10,7 @@ namespace ClusterActors.Protocol.Data;
 /// binary form omits <c>value</c> and appends LF and the value's bytes. The spans point into the message or into pooled
 /// memory that <see cref="Dispose"/> returns.
 /// </summary>
-[EditorBrowsable(Never)]
-public ref struct DataRequest
+internal ref struct DataRequest
 {
     private byte[]? _scratch;
     private int _used;
@@ -263,8 +262,7 @@ public ref struct DataRequest
 }
 
 /// <summary>The operation of a data request (PROTOCOL.md section 8, parameter <c>op</c>).</summary>
-[EditorBrowsable(Never)]
-public enum DataOperation
+internal enum DataOperation
 {
     /// <summary>Missing or unknown.</summary>
     None,
@@ -325,8 +323,7 @@ internal readonly ref struct OptionalBytes(ReadOnlySpan<byte> bytes)
 }
 
 /// <summary>The <c>seq</c> of a request, which its reply repeats (PROTOCOL.md section 3). The default means no <c>seq</c>.</summary>
-[EditorBrowsable(Never)]
-public readonly ref struct DataMark
+internal readonly ref struct DataMark
 {
     /// <summary>Wraps a decoded <c>seq</c>, which may be empty.</summary>
     public DataMark(ReadOnlySpan<byte> seq)

@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Data;
 /// Writes requests to the <c>data</c> handler (PROTOCOL.md section 8) as binary payloads, which can carry any value and get
 /// binary replies. The server checks the limits.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class DataRequestWriter
+internal static class DataRequestWriter
 {
     /// <summary>Writes an entry.</summary>
     /// <param name="writer">The destination.</param>

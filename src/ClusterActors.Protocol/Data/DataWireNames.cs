@@ -96,7 +96,7 @@ internal ref struct DataParameters
 }
 
 /// <summary>Limits of stored data (PROTOCOL.md section 8).</summary>
-public static class DataLimits
+internal static class DataLimits
 {
     /// <summary>The maximum key length in UTF-8 bytes. The minimum is 1.</summary>
     public const int MaxKeyBytes = 1024;

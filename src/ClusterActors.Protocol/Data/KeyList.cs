@@ -10,8 +10,7 @@ namespace ClusterActors.Protocol.Data;
 /// <summary>
 /// An explicit list of keys (PROTOCOL.md section 8.1, <c>keys</c>). Lists with the same keys in the same order are equal.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed record KeyList
+internal sealed record KeyList
 {
     private KeyList(ImmutableArray<string> keys, string text) => (Keys, Text) = (keys, text);
 

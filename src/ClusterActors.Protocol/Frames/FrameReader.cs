@@ -16,8 +16,7 @@ namespace ClusterActors.Protocol.Frames;
 /// rest and append new bytes to it. A frame is unmasked only when it is consumed, so you can pass a partial frame
 /// repeatedly. Not thread-safe. The reader holds no buffer between messages.
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed class FrameReader : IDisposable
+internal sealed class FrameReader : IDisposable
 {
     private const string NotUtf8 = "a text message is not UTF-8";
 
@@ -295,8 +294,7 @@ public sealed class FrameReader : IDisposable
 /// A result of <see cref="FrameReader.Read"/>. The payload points into the caller's input or the reader's buffer and is
 /// valid until the next call.
 /// </summary>
-[EditorBrowsable(Never)]
-public readonly ref struct FrameEvent
+internal readonly ref struct FrameEvent
 {
     private FrameEvent(FrameEventKind kind, ReadOnlySpan<byte> payload, int closeCode, string? reason, int neededBytes)
     {
@@ -335,8 +333,7 @@ public readonly ref struct FrameEvent
 }
 
 /// <summary>What a <see cref="FrameReader"/> found.</summary>
-[EditorBrowsable(Never)]
-public enum FrameEventKind
+internal enum FrameEventKind
 {
     /// <summary>No complete message is left in the input.</summary>
     NeedMore,
@@ -368,8 +365,7 @@ public enum FrameEventKind
 /// The masking key with its four bytes in memory order, as <see cref="FrameMask.Apply"/> takes it;
 /// <see langword="null"/> in an unmasked frame.
 /// </param>
-[EditorBrowsable(Never)]
-public readonly record struct FrameHeader(Opcode Opcode, bool Fin, long PayloadLength, uint? MaskingKey)
+internal readonly record struct FrameHeader(Opcode Opcode, bool Fin, long PayloadLength, uint? MaskingKey)
 {
     /// <summary>Longest header in bytes: 2, 8 of extended length, 4 of masking key.</summary>
     public const int MaxLength = 14;
@@ -394,8 +390,7 @@ public readonly record struct FrameHeader(Opcode Opcode, bool Fin, long PayloadL
 /// Reads the header of a frame (RFC 6455 section 5.2): FIN RSV1-3 opcode(4), MASK length(7), extended length 0, 16 or 64 bits,
 /// masking key 0 or 4 bytes. Each rule is checked as soon as the relevant byte arrives.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class FrameHeaderReader
+internal static class FrameHeaderReader
 {
     /// <summary>Reads one header from the start of <paramref name="input"/>.</summary>
     /// <param name="input">The received bytes, from the start of the frame.</param>
@@ -508,8 +503,7 @@ internal struct FragmentBuffer
 }
 
 /// <summary>The frames that a <see cref="FrameReader"/> accepts (PROTOCOL.md section 2).</summary>
-[EditorBrowsable(Never)]
-public sealed record FrameRules
+internal sealed record FrameRules
 {
     /// <summary>The default message size limit, 1 MiB.</summary>
     public const int DefaultMaxMessageBytes = 1024 * 1024;
@@ -543,8 +537,7 @@ public sealed record FrameRules
 }
 
 /// <summary>Whether received frames must be masked (PROTOCOL.md sections 2 and 7).</summary>
-[EditorBrowsable(Never)]
-public enum MaskPolicy
+internal enum MaskPolicy
 {
     /// <summary>Accepts masked and unmasked frames, as on CshBBrain links.</summary>
     Either,

@@ -10,8 +10,7 @@ using System.Text.Unicode;
 namespace ClusterActors.Protocol.Frames;
 
 /// <summary>Writes frames (PROTOCOL.md section 2, RFC 6455 section 5.2), lengths always in their shortest form.</summary>
-[EditorBrowsable(Never)]
-public static class FrameWriter
+internal static class FrameWriter
 {
     private const int MaxCloseReasonBytes = 123;
 
@@ -138,8 +137,7 @@ public static class FrameWriter
 }
 
 /// <summary>Masks and unmasks: byte i of the payload XOR byte i mod 4 of the key (RFC 6455 section 5.3).</summary>
-[EditorBrowsable(Never)]
-public static class FrameMask
+internal static class FrameMask
 {
     /// <summary>Applies the key in place. Applying it twice restores the payload.</summary>
     /// <param name="payload">The whole payload, from its first byte.</param>
@@ -167,8 +165,7 @@ public static class FrameMask
 }
 
 /// <summary>Status codes of close frames (RFC 6455 section 7.4.1 and the IANA registry).</summary>
-[EditorBrowsable(Never)]
-public static class CloseCode
+internal static class CloseCode
 {
     /// <summary>Normal closure.</summary>
     public const int Normal = 1000;
@@ -212,8 +209,7 @@ public static class CloseCode
 
 /// <summary>The frame type (PROTOCOL.md section 2, RFC 6455 section 5.2). All other values are reserved.</summary>
 [SuppressMessage("Design", "CA1028:Enum Storage should be Int32", Justification = "It is four bits of the first byte of a frame.")]
-[EditorBrowsable(Never)]
-public enum Opcode : byte
+internal enum Opcode : byte
 {
     /// <summary>A later fragment of a text or binary message.</summary>
     Continuation = 0x0,

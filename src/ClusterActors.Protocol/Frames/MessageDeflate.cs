@@ -6,8 +6,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Frames;
 
 /// <summary>Compresses each message independently: permessage-deflate without context takeover (RFC 7692).</summary>
-[EditorBrowsable(Never)]
-public static class MessageDeflate
+internal static class MessageDeflate
 {
     /// <summary>The server's response to an accepted offer.</summary>
     public const string Accepted = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";

@@ -5,8 +5,7 @@ namespace ClusterActors.Protocol.Frames;
 /// <summary>
 /// The end of a close reason that tells a client when to reconnect: <c>; reconnect-within=100</c> (PROTOCOL.md section 7.1).
 /// </summary>
-[EditorBrowsable(Never)]
-public static class ReconnectHint
+internal static class ReconnectHint
 {
     private const string Mark = "; reconnect-within=";
     private const uint MaxMilliseconds = 60_000;

@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Handshake;
 /// Reads a dialer's handshake request (PROTOCOL.md section 1): <c>CshBBrain</c>, <c>Host:</c>, <c>Key:</c>, <c>Protocol:</c>.
 /// Lines end in CR LF or LF, there is no blank line, and the input may be split anywhere.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class HandshakeRequestReader
+internal static class HandshakeRequestReader
 {
     private const int MaxHostLength = 255;
 
@@ -118,8 +117,7 @@ public static class HandshakeRequestReader
 /// <param name="Key">24 random characters, answered by <see cref="HandshakeKey.AcceptFor"/>.</param>
 /// <param name="Protocol"><see cref="Clusters"/> or <see cref="CshBBrain"/>, in any case.</param>
 /// <param name="Lease">The lease that a client claims with this connection, or <see langword="null"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record HandshakeRequest(string Host, string Key, string Protocol, string? Lease = null)
+internal sealed record HandshakeRequest(string Host, string Key, string Protocol, string? Lease = null)
 {
     /// <summary>The scope for which the dialer requests mutual authentication (section 6).</summary>
     public AccessScope Auth { get; init; }

@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Handshake;
 /// <c>Accept:</c>, <c>Nonce:</c> and <c>Proof:</c> if requested, and <c>Protocol:</c>. A refusal is <c>CshBBrain</c>,
 /// <c>Error:</c>.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class HandshakeResponseReader
+internal static class HandshakeResponseReader
 {
     /// <summary>Reads one response from the start of <paramref name="input"/>; frames may follow it there.</summary>
     /// <param name="input">Everything received so far.</param>
@@ -89,8 +88,7 @@ public static class HandshakeResponseReader
 /// <param name="Protocol">Our protocol name as the listener echoed it.</param>
 /// <param name="IsCshBBrain">Whether the listener lower-cased the protocol name, which identifies a CshBBrain manager
 /// (PROTOCOL.md section 5).</param>
-[EditorBrowsable(Never)]
-public sealed record HandshakeResponse(string? Host, string Protocol, bool IsCshBBrain)
+internal sealed record HandshakeResponse(string? Host, string Protocol, bool IsCshBBrain)
 {
     /// <summary>The listener's authentication challenge (section 6), or <see langword="null"/>.</summary>
     public AccessChallenge? Challenge { get; init; }

@@ -10,8 +10,7 @@ using ClusterActors.Protocol.Frames;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>Writes the handshake of PROTOCOL.md section 1. Send the output of each method in one TCP segment (section 5).</summary>
-[EditorBrowsable(Never)]
-public static class HandshakeWriter
+internal static class HandshakeWriter
 {
     // Keeps the whole refusal well below the dialer's size limit.
     private const int MaxReasonLength = 400;
@@ -105,8 +104,7 @@ public static class HandshakeWriter
 }
 
 /// <summary>Creates handshake keys and their <c>Accept</c> values (PROTOCOL.md section 1, RFC 6455 section 4.2.2).</summary>
-[EditorBrowsable(Never)]
-public static class HandshakeKey
+internal static class HandshakeKey
 {
     private const string Magic = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
@@ -129,8 +127,7 @@ public static class HandshakeKey
 /// The message that a worker sends, on request, when it has sent nothing else for a while (PROTOCOL.md section 7.1). It also
 /// carries the period over which clients should spread their reconnects if they lose the worker.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class Heartbeat
+internal static class Heartbeat
 {
     /// <summary>The interval that the bundled clients request. It is cheap for a worker and detects a dead one within a minute.</summary>
     public const int DefaultSeconds = 15;

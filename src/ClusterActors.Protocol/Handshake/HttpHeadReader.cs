@@ -185,8 +185,7 @@ internal static class RequestTarget
 /// <param name="Origin">Header <c>Origin</c>, as <c>https://chat.example.com</c>.</param>
 /// <param name="Host">Header <c>Host</c>: the host that the browser addressed.</param>
 /// <param name="IsForwarded">Whether the headers show that a proxy forwarded the request.</param>
-[EditorBrowsable(Never)]
-public sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
+internal sealed record PageOrigin(string Origin, string Host, bool IsForwarded)
 {
     /// <summary>The origin that browsers send for local files and sandboxed frames.</summary>
     public const string Opaque = "null";

@@ -12,8 +12,7 @@ namespace ClusterActors.Protocol.Handshake;
 /// <param name="Query">The query as it was sent.</param>
 /// <param name="Lease">The lease in the query. A client has it after a manager has redirected it.</param>
 /// <param name="Page">The page that makes the request; <see langword="null"/> for a program.</param>
-[EditorBrowsable(Never)]
-public sealed record NegotiateRequest(string HubPath, string Query, string? Lease, PageOrigin? Page)
+internal sealed record NegotiateRequest(string HubPath, string Query, string? Lease, PageOrigin? Page)
 {
     private const string Suffix = "/negotiate";
     private const string Bearer = "Bearer ";

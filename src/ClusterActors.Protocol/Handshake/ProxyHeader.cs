@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>A PROXY protocol header from a load balancer, version 1 (text) or 2 (binary) (PROTOCOL.md section 7.2).</summary>
 /// <param name="Source">The client, or <see langword="null"/> for a health check or a client without an IP address.</param>
-[EditorBrowsable(Never)]
-public sealed record ProxyHeader(IPEndPoint? Source)
+internal sealed record ProxyHeader(IPEndPoint? Source)
 {
     /// <summary>Maximum size of a version 1 header, including its line end.</summary>
     public const int MaxTextBytes = 107;
@@ -111,8 +110,7 @@ public sealed record ProxyHeader(IPEndPoint? Source)
 }
 
 /// <summary>Finds the client of a proxied HTTP request from <c>X-Forwarded-For</c> or <c>Forwarded</c> (RFC 7239).</summary>
-[EditorBrowsable(Never)]
-public static class ForwardedFor
+internal static class ForwardedFor
 {
     /// <summary>
     /// Follows the chain of proxies backwards while each is trusted, since other entries may be forged. <c>X-Forwarded-For</c>

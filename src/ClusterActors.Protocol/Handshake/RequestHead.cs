@@ -3,8 +3,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>The path, query and headers of an HTTP request, for decisions that need more than the upgrade headers.</summary>
-[EditorBrowsable(Never)]
-public sealed class RequestHead
+internal sealed class RequestHead
 {
     private RequestHead(string path, string query, IReadOnlyDictionary<string, string> headers) => (Path, Query, Headers) = (path, query, headers);
 

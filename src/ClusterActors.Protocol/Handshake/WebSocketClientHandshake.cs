@@ -9,8 +9,7 @@ namespace ClusterActors.Protocol.Handshake;
 /// <param name="Key">16 random bytes in base64 (<see cref="HandshakeKey.Create"/>).</param>
 /// <param name="HeartbeatSeconds">The requested <see cref="Heartbeat"/> interval.</param>
 /// <param name="Lease">The lease that the client claims, or <see langword="null"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record WebSocketRequest(string Host, string Key, int HeartbeatSeconds, string? Lease)
+internal sealed record WebSocketRequest(string Host, string Key, int HeartbeatSeconds, string? Lease)
 {
     /// <summary>Path and query of the URL that is opened.</summary>
     public string Target { get; init; } = "/";
@@ -23,8 +22,7 @@ public sealed record WebSocketRequest(string Host, string Key, int HeartbeatSeco
 /// The client side of the WebSocket handshake (RFC 6455 section 4.1), for workers that support only WebSocket (PROTOCOL.md
 /// sections 5 and 7).
 /// </summary>
-[EditorBrowsable(Never)]
-public static class WebSocketClientHandshake
+internal static class WebSocketClientHandshake
 {
     /// <summary>The maximum size of a response head, in bytes.</summary>
     public const int MaxBytes = 16 * 1024;

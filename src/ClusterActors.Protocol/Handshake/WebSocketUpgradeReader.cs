@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Handshake;
 /// Reads an HTTP request on a client port and validates it against RFC 6455 section 4.2.1 (PROTOCOL.md section 7).
 /// A request that is not a valid upgrade gets a short, readable response.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class WebSocketUpgradeReader
+internal static class WebSocketUpgradeReader
 {
     private const string NoWebSocket = "This port speaks WebSocket; open it with ws://, not http://.";
 
@@ -124,8 +123,7 @@ public static class WebSocketUpgradeReader
 /// <param name="Key">The <c>Sec-WebSocket-Key</c>, answered by <see cref="WebSocketWriter.WriteAccept"/>.</param>
 /// <param name="Lease">Query parameter <c>lease</c>: the allocation the client claims, since a browser cannot set headers.</param>
 /// <param name="Origin">The <c>Origin</c> header, when there is one: the page that opens the connection.</param>
-[EditorBrowsable(Never)]
-public sealed record WebSocketUpgrade(string Path, string Host, string Key, string? Lease, string? Origin)
+internal sealed record WebSocketUpgrade(string Path, string Host, string Key, string? Lease, string? Origin)
 {
     /// <summary>The requested <see cref="Heartbeat"/> interval in seconds (query parameter <c>heartbeat</c>), if any.</summary>
     public int? HeartbeatSeconds { get; init; }
@@ -153,8 +151,7 @@ public sealed record WebSocketUpgrade(string Path, string Host, string Key, stri
 }
 
 /// <summary>The kind of handshake on a client port (PROTOCOL.md section 7).</summary>
-[EditorBrowsable(Never)]
-public enum Opening
+internal enum Opening
 {
     /// <summary>More bytes are needed to decide.</summary>
     NeedMore,
@@ -167,8 +164,7 @@ public enum Opening
 }
 
 /// <summary>Detects the kind of handshake on a client port from its first bytes (PROTOCOL.md section 7).</summary>
-[EditorBrowsable(Never)]
-public static class OpeningDetector
+internal static class OpeningDetector
 {
     // Registered methods have up to 17 letters.
     private const int MaxMethodLength = 20;

@@ -6,8 +6,7 @@ using ClusterActors.Protocol.Frames;
 namespace ClusterActors.Protocol.Handshake;
 
 /// <summary>Writes HTTP responses on a client port (PROTOCOL.md section 7, RFC 6455 section 4.2.2).</summary>
-[EditorBrowsable(Never)]
-public static class WebSocketWriter
+internal static class WebSocketWriter
 {
     /// <summary>Writes 101 Switching Protocols with the negotiated subprotocol and compression.</summary>
     public static void WriteAccept(IBufferWriter<byte> writer, WebSocketUpgrade upgrade)
@@ -70,8 +69,7 @@ public static class WebSocketWriter
 /// <param name="Status">HTTP status code.</param>
 /// <param name="Phrase">Reason phrase of the status line.</param>
 /// <param name="Text">The response body, one human-readable sentence.</param>
-[EditorBrowsable(Never)]
-public sealed record HttpRefusal(int Status, string Phrase, string Text)
+internal sealed record HttpRefusal(int Status, string Phrase, string Text)
 {
     /// <summary>Headers that belong to this status, as <c>Name: value</c>.</summary>
     public IReadOnlyList<string> Headers { get; init; } = [];
@@ -138,8 +136,7 @@ public sealed record HttpRefusal(int Status, string Phrase, string Text)
 /// <param name="Method"><c>GET</c>, <c>HEAD</c> or <c>OPTIONS</c>.</param>
 /// <param name="Path">Path of the request target as it was sent, without the query.</param>
 /// <param name="Page">The page that made the request; <see langword="null"/> for direct navigation and non-browser clients.</param>
-[EditorBrowsable(Never)]
-public sealed record PlainRequest(string Method, string Path, PageOrigin? Page)
+internal sealed record PlainRequest(string Method, string Path, PageOrigin? Page)
 {
     internal const string Allowed = "Allow: GET, HEAD, OPTIONS";
 

@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Inventory;
 /// registers, so it also lists stores whose workers are gone.
 /// </summary>
 /// <param name="Leader">Node id of the leader that replied.</param>
-[EditorBrowsable(Never)]
-public sealed record DataView(string Leader)
+internal sealed record DataView(string Leader)
 {
     /// <summary>Whether all workers have had time to report to this leader. Until then a missing worker may only be late.</summary>
     public bool IsSettled { get; init; }
@@ -74,8 +73,7 @@ public sealed record DataView(string Leader)
 /// <summary>A partition or a local store. Unknown values are <see langword="null"/>.</summary>
 /// <param name="Name">Its origin: <c>fleet/7</c>, or the node id of the worker that created the local store.</param>
 /// <param name="State">Its state. It is never <see cref="OriginState.Elsewhere"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record StoreView(string Name, OriginState State)
+internal sealed record StoreView(string Name, OriginState State)
 {
     /// <summary>Whether clients can read and write it now.</summary>
     public bool IsServed => State is OriginState.Serving or OriginState.Degraded;
@@ -145,8 +143,7 @@ public sealed record StoreView(string Name, OriginState State)
 
 /// <summary>A worker in a <see cref="DataView"/>.</summary>
 /// <param name="Node">Its node id.</param>
-[EditorBrowsable(Never)]
-public sealed record DataWorkerView(string Node)
+internal sealed record DataWorkerView(string Node)
 {
     /// <summary>The host:port of its cluster port; <see langword="null"/> if the leader does not know it.</summary>
     public string? Address { get; init; }

@@ -3,8 +3,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Inventory;
 
 /// <summary>A request about the data of the whole fleet (PROTOCOL.md section 4.15). Only the leader serves it.</summary>
-[EditorBrowsable(Never)]
-public abstract record InventoryRequest : Message
+internal abstract record InventoryRequest : Message
 {
     private InventoryRequest()
     {
@@ -59,8 +58,7 @@ public abstract record InventoryRequest : Message
 /// <param name="Stores">Parameter <c>stores</c>: the stores whose acknowledged writes are not safe on other workers.</param>
 /// <param name="CanHandOver">Parameter <c>movable</c>: whether waiting can make at least one of them safe.</param>
 /// <param name="Leaving">Parameter <c>leaving</c>: the workers that are stopping or being decommissioned.</param>
-[EditorBrowsable(Never)]
-public sealed record LastCopiesReply(IReadOnlyList<string> Stores, bool CanHandOver, IReadOnlyList<string> Leaving)
+internal sealed record LastCopiesReply(IReadOnlyList<string> Stores, bool CanHandOver, IReadOnlyList<string> Leaving)
 {
     private const int MaxNames = 256;
 

@@ -9,8 +9,7 @@ namespace ClusterActors.Protocol.Messages;
 /// </summary>
 /// <param name="Key">Pins the client to one worker while that worker is alive; 1-256 characters. Parameter <c>key</c>.</param>
 /// <param name="Explain">Whether the reply should explain the choice for each worker. Parameter <c>explain</c>, 0 or 1.</param>
-[EditorBrowsable(Never)]
-public sealed record AllocateRequest(string? Key = null, bool Explain = false) : Message
+internal sealed record AllocateRequest(string? Key = null, bool Explain = false) : Message
 {
     /// <summary>Longest <see cref="Key"/> in characters.</summary>
     public const int MaxKeyLength = 256;
@@ -66,8 +65,7 @@ public sealed record AllocateRequest(string? Key = null, bool Explain = false) :
 /// <param name="Lease">Token to present when connecting there. Parameter <c>lease</c>.</param>
 /// <param name="ExpiresSeconds">Seconds until the lease expires if it is not claimed. Parameter <c>expires</c>.</param>
 /// <param name="Explain">Why each worker was or was not chosen, if requested. Parameter <c>explain</c>, a JSON array.</param>
-[EditorBrowsable(Never)]
-public sealed record AllocationReply(
+internal sealed record AllocationReply(
     string Ip, int Port, string Node, string Lease, int ExpiresSeconds, IReadOnlyList<AllocationCandidate>? Explain = null)
 {
     /// <summary>The leader's epoch at allocation; <see langword="null"/> from CshBBrain managers. Parameter <c>epoch</c>.</summary>

@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Node">Parameter <c>node</c>: the claimed name.</param>
 /// <param name="Scope">Parameter <c>scope</c>: the claimed scope.</param>
 /// <param name="Proof">Parameter <c>proof</c>: <see cref="AccessProof.OfDialer"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record AuthenticateRequest(string Node, AccessScope Scope, string Proof) : Message
+internal sealed record AuthenticateRequest(string Node, AccessScope Scope, string Proof) : Message
 {
     internal const int Action = 90;
 

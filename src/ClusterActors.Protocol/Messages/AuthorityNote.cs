@@ -5,8 +5,7 @@ namespace ClusterActors.Protocol.Messages;
 /// may be lost, and a valid one gets no reply.
 /// </summary>
 /// <param name="Action"><see cref="FirstAction"/> to <see cref="LastAction"/>, or <see cref="RegisterAction"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record AuthorityNote(int Action) : Message
+internal sealed record AuthorityNote(int Action) : Message
 {
     /// <summary>The action for registers.</summary>
     public const int RegisterAction = 49;
@@ -40,8 +39,7 @@ public sealed record AuthorityNote(int Action) : Message
 /// Action 6: a leadership change (PROTOCOL.md section 4.6). Either an operator names the next leader (<see cref="Node"/>),
 /// or a manager announces the current one (<see cref="Ip"/>, <see cref="Port"/>, <see cref="Epoch"/>), never both.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed record AuthorityMove : Message
+internal sealed record AuthorityMove : Message
 {
     /// <summary>Parameter <c>node</c>: the node id of the next leader; 1-128 bytes.</summary>
     public string? Node { get; init; }
@@ -85,8 +83,7 @@ internal static class AuthorityWriter
 /// is always written.
 /// </summary>
 /// <param name="Voters">The new voters, 1-5 distinct host:port addresses. Parameter <c>voters</c>, comma-separated.</param>
-[EditorBrowsable(Never)]
-public sealed record ForceAuthorityRequest(IReadOnlyList<string> Voters) : Message
+internal sealed record ForceAuthorityRequest(IReadOnlyList<string> Voters) : Message
 {
     /// <summary>The maximum number of <see cref="Voters"/>.</summary>
     public const int MaxVoters = 5;
@@ -96,8 +93,7 @@ public sealed record ForceAuthorityRequest(IReadOnlyList<string> Voters) : Messa
 }
 
 /// <summary>Action 72 (extension): makes a voter that lost its state request readmission (PROTOCOL.md section 4.6).</summary>
-[EditorBrowsable(Never)]
-public sealed record ReadmitRequest : Message
+internal sealed record ReadmitRequest : Message
 {
     /// <summary>Parameter <c>by</c> (extension): who gave the command, for the logs.</summary>
     public string? By { get; init; }

@@ -6,8 +6,7 @@ using System.Text.Json;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Selects clients for actions 12 and 13 (PROTOCOL.md section 4.12). A client must match every property that is set.</summary>
-[EditorBrowsable(Never)]
-public sealed record ClientFilter
+internal sealed record ClientFilter
 {
     /// <summary>Every client.</summary>
     public static ClientFilter All { get; } = new();
@@ -49,8 +48,7 @@ public sealed record ClientFilter
 /// <param name="SinceMs">The age of the connection in milliseconds.</param>
 /// <param name="IsWebSocket">Whether it uses WebSocket.</param>
 /// <param name="IsEncrypted">Whether the connection to the worker uses TLS. Behind a proxy, this describes the proxy's connection.</param>
-[EditorBrowsable(Never)]
-public sealed record ClientView(long Id, string Address, int Port, long SinceMs, bool IsWebSocket, bool IsEncrypted)
+internal sealed record ClientView(long Id, string Address, int Port, long SinceMs, bool IsWebSocket, bool IsEncrypted)
 {
     /// <summary>The maximum length of <see cref="User"/> in characters. Longer names are truncated when written.</summary>
     public const int MaxUserLength = 128;
@@ -63,8 +61,7 @@ public sealed record ClientView(long Id, string Address, int Port, long SinceMs,
 /// <param name="Count">The total number of matching clients.</param>
 /// <param name="Clients">The clients on this page.</param>
 /// <param name="HasMore">Whether older clients match. To get them, request the clients before the last one on this page.</param>
-[EditorBrowsable(Never)]
-public sealed record ClientPage(int Count, IReadOnlyList<ClientView> Clients, bool HasMore)
+internal sealed record ClientPage(int Count, IReadOnlyList<ClientView> Clients, bool HasMore)
 {
     /// <summary>The maximum page size.</summary>
     public const int MaxClients = 1000;

@@ -3,8 +3,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>The public WebSocket URL of a client port (RFC 6455 section 3), which may point to a proxy (PROTOCOL.md section 4.2).</summary>
-[EditorBrowsable(Never)]
-public static class ClientUrl
+internal static class ClientUrl
 {
     /// <summary>The valid format, for error messages.</summary>
     public const string Form = "a URL of at most 512 characters that begins with ws:// or wss://, without spaces, commas and #";

@@ -73,8 +73,7 @@ internal static class ClusterAddress
 /// <param name="Members">Akka addresses of members to join through, up members first; empty if none is known. Parameter
 /// <c>cluster</c>.</param>
 /// <param name="Forming">Whether the replying node is about to form a cluster. Parameter <c>forming</c>, 0 or 1.</param>
-[EditorBrowsable(Never)]
-public sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
+internal sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
 {
     /// <summary>No cluster is known and none is about to be formed.</summary>
     public static ClusterAnswer None { get; } = new([], false);
@@ -114,8 +113,7 @@ public sealed record ClusterAnswer(IReadOnlyList<string> Members, bool Forming)
 /// Akka addresses of members of the cluster the node belongs to, its own among them; empty while it belongs to none. At most
 /// <see cref="MaxAddresses"/> of at most <see cref="MaxAddressLength"/> characters. Parameter <c>cluster</c>.
 /// </param>
-[EditorBrowsable(Never)]
-public sealed record ClusterQuery(IReadOnlyList<string> Known) : Message
+internal sealed record ClusterQuery(IReadOnlyList<string> Known) : Message
 {
     /// <summary>The maximum number of addresses in a message.</summary>
     public const int MaxAddresses = 1024;
@@ -130,5 +128,4 @@ public sealed record ClusterQuery(IReadOnlyList<string> Known) : Message
 /// </summary>
 /// <param name="Origin">Parameter <c>origin</c>: the local store; see <see cref="CommandRequest.IsName"/>. If not all
 /// workers fit in the reply, it lists those that rank highest for this store.</param>
-[EditorBrowsable(Never)]
-public sealed record WorkersRequest(string Origin) : Message;
+internal sealed record WorkersRequest(string Origin) : Message;

@@ -4,8 +4,7 @@ namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Actions 2-5, 7, 8, 10-14, 32, 78 and 91: a command for a worker (PROTOCOL.md section 4.4).</summary>
 /// <param name="Command">The command.</param>
-[EditorBrowsable(Never)]
-public sealed record CommandRequest(ServerCommand Command) : Message
+internal sealed record CommandRequest(ServerCommand Command) : Message
 {
     /// <summary>The maximum length of <see cref="Node"/>, <see cref="From"/>, <see cref="Run"/> and <see cref="By"/>, in bytes.</summary>
     public const int MaxNameBytes = 128;
@@ -37,8 +36,7 @@ public sealed record CommandRequest(ServerCommand Command) : Message
 }
 
 /// <summary>An operation on a local store and its replicas: parameter <c>what</c> of action 11 (PROTOCOL.md section 4.4).</summary>
-[EditorBrowsable(Never)]
-public enum BackupOrder
+internal enum BackupOrder
 {
     /// <summary>Compare the replicas with the primary and repair differences.</summary>
     Scrub,

@@ -5,8 +5,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Message formats and workarounds for CshBBrain (Java) servers (PROTOCOL.md section 5).</summary>
-[EditorBrowsable(Never)]
-public static class CshBBrainCompat
+internal static class CshBBrainCompat
 {
     private const int ByteLength = 127;
     private const int FirstNegativeLength = 32_768;

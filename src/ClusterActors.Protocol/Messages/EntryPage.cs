@@ -10,8 +10,7 @@ namespace ClusterActors.Protocol.Messages;
 /// A sequence of entries that one worker sends to another (PROTOCOL.md section 4.11). Each is
 /// <c>key length (2) | seconds to live (4), 0: no expiry | value length (4) | key | value</c>, in network byte order.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class EntryPage
+internal static class EntryPage
 {
     /// <summary>The size of an entry's header in bytes.</summary>
     public const int HeadBytes = 10;
@@ -93,12 +92,10 @@ public static class EntryPage
 /// <param name="Key">1-1,024 bytes of UTF-8.</param>
 /// <param name="Value">Up to 1 MiB.</param>
 /// <param name="Seconds">The remaining time to live; 0 for no expiry.</param>
-[EditorBrowsable(Never)]
-public readonly record struct PageEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int Seconds);
+internal readonly record struct PageEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int Seconds);
 
 /// <summary>Selects the entries that a worker transfers (PROTOCOL.md section 4.11).</summary>
-[EditorBrowsable(Never)]
-public abstract record EntrySelection
+internal abstract record EntrySelection
 {
     private EntrySelection()
     {

@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 /// Reads and writes exchange messages (PROTOCOL.md section 4.11). A text message has the parameter <c>content</c>. A binary
 /// message has the other parameters, LF and the raw content: <c>action=31&amp;seq=5&amp;node=worker-1&lt;LF&gt;&lt;bytes&gt;</c>.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class ExchangeCodec
+internal static class ExchangeCodec
 {
     /// <summary>Maximum size of an exchange message without its content, in bytes.</summary>
     public const int MaxOverhead = 4096;

@@ -3,8 +3,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>Action 31: content for another worker, which replies with content (PROTOCOL.md section 4.11).</summary>
 /// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 text.</param>
 /// <param name="Content">The content. It must not be modified afterwards.</param>
-[EditorBrowsable(Never)]
-public sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) : Message
+internal sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) : Message
 {
     internal const int Action = 31;
 
@@ -36,12 +35,10 @@ public sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content) 
 /// <summary>A successful reply to action 31: action 1000 with content (PROTOCOL.md section 4.11).</summary>
 /// <param name="IsText">Whether <paramref name="Content"/> is UTF-8 text.</param>
 /// <param name="Content">The receiver's answer.</param>
-[EditorBrowsable(Never)]
-public sealed record ExchangeAnswer(bool IsText, ReadOnlyMemory<byte> Content) : Message;
+internal sealed record ExchangeAnswer(bool IsText, ReadOnlyMemory<byte> Content) : Message;
 
 /// <summary>Parameter <c>for</c>: how the receiver uses the content of an exchange (PROTOCOL.md section 4.11).</summary>
-[EditorBrowsable(Never)]
-public enum ExchangeUse
+internal enum ExchangeUse
 {
     /// <summary>The content is passed to the receiver's handler, whose answer is returned.</summary>
     Handler,

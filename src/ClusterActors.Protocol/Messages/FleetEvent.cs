@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Kind">The event type.</param>
 /// <param name="Node">The node id of the affected server.</param>
 /// <param name="Text">The description, one sentence without a full stop.</param>
-[EditorBrowsable(Never)]
-public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, string Text)
+internal sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, string Text)
 {
     /// <summary>The maximum number of events in a request or reply.</summary>
     public const int MaxEvents = 1000;
@@ -31,8 +30,7 @@ public sealed record FleetEvent(long TimeMs, FleetEventKind Kind, string Node, s
 }
 
 /// <summary>The type of a <see cref="FleetEvent"/> (PROTOCOL.md section 4.3).</summary>
-[EditorBrowsable(Never)]
-public enum FleetEventKind
+internal enum FleetEventKind
 {
     /// <summary>A type that only a newer server knows.</summary>
     Unknown,
@@ -81,8 +79,7 @@ public enum FleetEventKind
 }
 
 /// <summary>The names of <see cref="FleetEventKind"/> values on the wire and on the console (PROTOCOL.md section 4.3).</summary>
-[EditorBrowsable(Never)]
-public static class FleetEventKindWords
+internal static class FleetEventKindWords
 {
     /// <summary>Returns the name of an event type.</summary>
     public static string ToWord(this FleetEventKind kind) => WireNames.Of(Enum.IsDefined(kind) ? kind : FleetEventKind.Unknown);

@@ -4,8 +4,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>What the receiver does with a <see cref="GroupMessage"/> (PROTOCOL.md section 4.13).</summary>
-[EditorBrowsable(Never)]
-public enum GroupOperation
+internal enum GroupOperation
 {
     /// <summary>Sends the payload to the connection or, if none is named, to the members of the group.</summary>
     Send,
@@ -26,7 +25,7 @@ public enum GroupOperation
     NotDone,
 }
 
-public sealed partial record GroupMessage
+internal sealed partial record GroupMessage
 {
     /// <summary>What the receiver does.</summary>
     public GroupOperation Operation { get; init; }
@@ -54,7 +53,7 @@ public sealed partial record GroupMessage
     public bool IsPlain => Operation == GroupOperation.Send && Connection.Length == 0 && Except.IsEmpty;
 }
 
-public abstract partial record GroupContent
+internal abstract partial record GroupContent
 {
     /// <summary>Requests the receiver's members of a group. See <see cref="GroupCodec.WriteRoster"/> for the answer.</summary>
     /// <param name="Group">Name of the group.</param>
@@ -66,14 +65,13 @@ public abstract partial record GroupContent
 /// <param name="Count">The number of connections.</param>
 /// <param name="Users">Distinct user names; possibly not all.</param>
 /// <param name="Connections">Connection ids with their user, which is empty for an anonymous client; possibly not all.</param>
-[EditorBrowsable(Never)]
-public sealed record GroupRoster(int Count, ImmutableArray<string> Users, ImmutableArray<(string Id, string User)> Connections)
+internal sealed record GroupRoster(int Count, ImmutableArray<string> Users, ImmutableArray<(string Id, string User)> Connections)
 {
     /// <summary>No members.</summary>
     public static GroupRoster Empty { get; } = new(0, [], []);
 }
 
-public static partial class GroupCodec
+internal static partial class GroupCodec
 {
     /// <summary>The answer to <see cref="GroupContent.Interest"/> of a worker that knows every <see cref="GroupOperation"/>.</summary>
     public const string KnowsOperations = "operations";

@@ -7,8 +7,7 @@ using System.Text.Unicode;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Reads and writes <see cref="GroupContent"/> and the answers to it. Numbers are in network order, names are UTF-8.</summary>
-[EditorBrowsable(Never)]
-public static partial class GroupCodec
+internal static partial class GroupCodec
 {
     private const byte MessagesKind = 1;
     private const byte InterestKind = 2;

@@ -3,8 +3,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Group traffic between workers: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
-[EditorBrowsable(Never)]
-public abstract partial record GroupContent
+internal abstract partial record GroupContent
 {
     private GroupContent()
     {
@@ -56,8 +55,7 @@ public abstract partial record GroupContent
 /// <param name="Group">Name of the group.</param>
 /// <param name="IsText">Whether the payload is text.</param>
 /// <param name="Payload">The bytes that members receive.</param>
-[EditorBrowsable(Never)]
-public sealed partial record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
+internal sealed partial record GroupMessage(string Group, bool IsText, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>The id of the message in the history. Empty if the message is not stored.</summary>
     public string Id { get; init; } = "";

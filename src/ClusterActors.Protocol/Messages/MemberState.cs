@@ -1,8 +1,7 @@
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>A server's membership state in Akka.Cluster (PROTOCOL.md section 4.3).</summary>
-[EditorBrowsable(Never)]
-public enum MemberState
+internal enum MemberState
 {
     /// <summary>It is not a member: it does not take part, has not joined yet, or has left.</summary>
     None,

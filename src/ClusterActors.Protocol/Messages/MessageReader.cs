@@ -7,8 +7,7 @@ using ClusterActors.Protocol.Backup;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Reads the payload of a text message of a link (PROTOCOL.md sections 3 and 4).</summary>
-[EditorBrowsable(Never)]
-public static class MessageReader
+internal static class MessageReader
 {
     /// <summary>Reads one message.</summary>
     /// <param name="payload">Payload of a text frame.</param>
@@ -172,8 +171,7 @@ public static class MessageReader
 }
 
 /// <summary>A text message of a link, one record per action (PROTOCOL.md sections 3 and 4).</summary>
-[EditorBrowsable(Never)]
-public abstract record Message
+internal abstract record Message
 {
     /// <summary>Longest <see cref="Seq"/> in characters.</summary>
     public const int MaxSeqLength = 32;

@@ -5,8 +5,7 @@ using ClusterActors.Protocol.Backup;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Writes messages as payloads of text frames (PROTOCOL.md sections 3 and 4): <c>action</c>, <c>seq</c>, then the rest.</summary>
-[EditorBrowsable(Never)]
-public static class MessageWriter
+internal static class MessageWriter
 {
     /// <summary>Writes any message.</summary>
     /// <exception cref="ArgumentException">The <c>seq</c> exceeds 32 characters, the message type is unknown, or a note's

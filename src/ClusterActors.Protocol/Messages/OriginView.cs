@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 /// </summary>
 /// <param name="Origin">The store's permanent name, which is the node id of the worker that created it.</param>
 /// <param name="State">The state of the store.</param>
-[EditorBrowsable(Never)]
-public sealed record OriginView(string Origin, OriginState State)
+internal sealed record OriginView(string Origin, OriginState State)
 {
     /// <summary>Maximum origins in one report. If there are more, those in the worst state are reported.</summary>
     public const int MaxOrigins = 32;
@@ -63,8 +62,7 @@ public sealed record OriginView(string Origin, OriginState State)
 }
 
 /// <summary>The state of a store on the reporting worker, from best to worst (PROTOCOL.md section 4.1).</summary>
-[EditorBrowsable(Never)]
-public enum OriginState
+internal enum OriginState
 {
     /// <summary>Served with the configured number of replicas.</summary>
     Serving,
@@ -89,8 +87,7 @@ public enum OriginState
 }
 
 /// <summary>The names of <see cref="OriginState"/> values on the wire and the console (PROTOCOL.md section 4.1).</summary>
-[EditorBrowsable(Never)]
-public static class OriginStateWords
+internal static class OriginStateWords
 {
     /// <summary>Returns the name of a state.</summary>
     public static string ToWord(this OriginState state) => WireNames.Of(Enum.IsDefined(state) ? state : OriginState.Unknown);
@@ -105,5 +102,4 @@ public static class OriginStateWords
 /// <param name="BehindEntries">How many records it lacks; 0 if it is caught up.</param>
 /// <param name="BehindMs">How long it has been lagging, in milliseconds; 0 if it is caught up.</param>
 /// <param name="IsThere">Whether it responds.</param>
-[EditorBrowsable(Never)]
-public sealed record CopyView(string Node, bool Counts, long BehindEntries, long BehindMs, bool IsThere);
+internal sealed record CopyView(string Node, bool Counts, long BehindEntries, long BehindMs, bool IsThere);

@@ -4,8 +4,7 @@ namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Reads <c>name=value&amp;name=value</c> without allocating. Splits first, then decodes (PROTOCOL.md section 3).</summary>
 /// <param name="payload">Payload of a text message.</param>
-[EditorBrowsable(Never)]
-public ref struct ParameterReader(ReadOnlySpan<byte> payload)
+internal ref struct ParameterReader(ReadOnlySpan<byte> payload)
 {
     /// <summary>The maximum number of parameters in a message.</summary>
     public const int MaxParameters = 64;
@@ -101,8 +100,7 @@ public ref struct ParameterReader(ReadOnlySpan<byte> payload)
 /// <summary>One <c>name=value</c> of a reply or a note, decoded.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="Value">Its value.</param>
-[EditorBrowsable(Never)]
-public readonly record struct Parameter(string Name, string Value);
+internal readonly record struct Parameter(string Name, string Value);
 
 /// <summary>Reads numbers from digits alone: no sign, no exponent, no white space, no culture.</summary>
 internal static class NumberReading

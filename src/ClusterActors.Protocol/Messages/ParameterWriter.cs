@@ -5,8 +5,7 @@ namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Writes <c>name=value&amp;name=value</c> (PROTOCOL.md section 3). Names are plain; values are encoded where they must be.</summary>
 /// <param name="writer">The destination.</param>
-[EditorBrowsable(Never)]
-public ref struct ParameterWriter(IBufferWriter<byte> writer)
+internal ref struct ParameterWriter(IBufferWriter<byte> writer)
 {
     private readonly IBufferWriter<byte> _writer = writer;
     private bool _begun;

@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Messages;
 /// The reply is <see cref="RegisterReply"/>.
 /// </summary>
 /// <param name="Name">Parameter <c>name</c>: which register, see <see cref="CommandRequest.IsName"/>.</param>
-[EditorBrowsable(Never)]
-public sealed record RegisterRequest(string Name) : Message
+internal sealed record RegisterRequest(string Name) : Message
 {
     /// <summary>The maximum length of <see cref="Value"/> in UTF-8 bytes.</summary>
     public const int MaxValueBytes = 4096;
@@ -51,8 +50,7 @@ public sealed record RegisterRequest(string Name) : Message
 /// <param name="Revision">Parameter <c>revision</c>: the number of updates; 0 if the register does not exist.</param>
 /// <param name="Value">Parameter <c>value</c>; <see langword="null"/> if the register does not exist.</param>
 /// <param name="IsConflict">Whether the update was rejected because the revision differed: code <c>conflict</c>.</param>
-[EditorBrowsable(Never)]
-public sealed record RegisterReply(long Revision, string? Value, bool IsConflict = false)
+internal sealed record RegisterReply(long Revision, string? Value, bool IsConflict = false)
 {
     /// <summary>Converts this value to a reply.</summary>
     /// <param name="seq">The request id.</param>

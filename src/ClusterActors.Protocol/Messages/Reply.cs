@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol.Messages;
 /// The single reply to a request (PROTOCOL.md section 3): action 1000 for success, 2000 for failure. A reply is never
 /// answered.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed record Reply : Message
+internal sealed record Reply : Message
 {
     /// <summary>The error code, one of <see cref="FailureCode"/> or a code from a newer peer; <see langword="null"/> on success.</summary>
     public string? Code { get; init; }
@@ -72,7 +71,7 @@ internal sealed class ReplyReader(Reply reply)
 }
 
 /// <summary>The values of <c>code</c> in action 2000 (PROTOCOL.md section 3). A peer may send others.</summary>
-public static class FailureCode
+internal static class FailureCode
 {
     /// <summary>The message is malformed or a parameter is invalid.</summary>
     public const string BadRequest = "bad-request";

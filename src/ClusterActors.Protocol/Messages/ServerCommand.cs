@@ -4,8 +4,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>A command that a manager sends to a running worker (PROTOCOL.md section 4.4).</summary>
-[EditorBrowsable(Never)]
-public abstract record ServerCommand
+internal abstract record ServerCommand
 {
     private ServerCommand()
     {
@@ -116,8 +115,7 @@ public abstract record ServerCommand
 }
 
 /// <summary>The minimum log level of a component: parameter <c>level</c> of action 14 (PROTOCOL.md section 4.4).</summary>
-[EditorBrowsable(Never)]
-public enum PartLogLevel
+internal enum PartLogLevel
 {
     /// <summary>The configured level (<c>akka.loglevel</c>).</summary>
     Configured,
@@ -136,8 +134,7 @@ public enum PartLogLevel
 }
 
 /// <summary>The names of <see cref="PartLogLevel"/> values on the wire and on the console.</summary>
-[EditorBrowsable(Never)]
-public static class PartLogLevelWords
+internal static class PartLogLevelWords
 {
     /// <summary>All levels, for error messages.</summary>
     public const string All = "debug, info, warning, error or configured";
@@ -159,8 +156,7 @@ public static class PartLogLevelWords
 }
 
 /// <summary>Formats commands as they appear on the command line and in the audit trail: <c>add-workers 2</c>.</summary>
-[EditorBrowsable(Never)]
-public static class ServerCommandWords
+internal static class ServerCommandWords
 {
     /// <summary>Returns the command name and its arguments.</summary>
     public static string ToWords(this ServerCommand command)

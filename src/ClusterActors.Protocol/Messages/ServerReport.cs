@@ -5,8 +5,7 @@ namespace ClusterActors.Protocol.Messages;
 /// Every server sends the parameters in the first row of the table in section 4. CshBBrain servers omit the others, which are
 /// then <see langword="null"/> (section 5).
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed record ServerReport
+internal sealed record ServerReport
 {
     /// <summary>Processor cores the server may use. Parameter <c>coreCount</c>.</summary>
     public int CoreCount { get; init; }
@@ -172,8 +171,7 @@ public sealed record ServerReport
 
 /// <summary>A worker reports to a manager: action 1 (PROTOCOL.md section 4).</summary>
 /// <param name="Report">The report.</param>
-[EditorBrowsable(Never)]
-public sealed record ReportMessage(ServerReport Report) : Message;
+internal sealed record ReportMessage(ServerReport Report) : Message;
 
 /// <summary>Writes the parameters of a report in wire order, and omits absent ones (PROTOCOL.md section 4).</summary>
 internal static class ReportFields

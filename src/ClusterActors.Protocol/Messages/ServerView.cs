@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Role">1 worker, 2 manager, 3 both.</param>
 /// <param name="LastReport">Age of its newest report in milliseconds.</param>
 /// <param name="Report">The newest report.</param>
-[EditorBrowsable(Never)]
-public sealed record ServerView(
+internal sealed record ServerView(
     string Node,
     ServerState State,
     string Ip,

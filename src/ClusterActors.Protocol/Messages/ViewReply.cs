@@ -10,8 +10,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <param name="Epoch">The leadership epoch, 0 before the first election. Parameter <c>epoch</c>.</param>
 /// <param name="Manager">The node id of the replying manager. Parameter <c>manager</c>.</param>
 /// <param name="Nodes">The servers. Parameter <c>nodes</c>, a JSON array.</param>
-[EditorBrowsable(Never)]
-public sealed record ViewReply(int Count, string? Authority, long Epoch, string Manager, IReadOnlyList<ServerView> Nodes)
+internal sealed record ViewReply(int Count, string? Authority, long Epoch, string Manager, IReadOnlyList<ServerView> Nodes)
 {
     /// <summary>The host:port of the leader's cluster port, if there is a leader. Parameter <c>holder</c> (extension).</summary>
     public string? Holder { get; init; }
@@ -133,8 +132,7 @@ internal sealed record NamedServer(string Node, string Address)
 }
 
 /// <summary>Action 9: requests a manager's list of servers (PROTOCOL.md section 4). The reply is <see cref="ViewReply"/>.</summary>
-[EditorBrowsable(Never)]
-public sealed record ViewRequest : Message
+internal sealed record ViewRequest : Message
 {
     /// <summary>
     /// The number of recent events to return, up to <see cref="FleetEvent.MaxEvents"/>. Parameter <c>events</c> (extension).
@@ -147,8 +145,7 @@ public sealed record ViewRequest : Message
 /// Values that were not reported are <see langword="null"/>.
 /// </summary>
 /// <param name="Address">The host:port of its cluster port, which identifies a voter.</param>
-[EditorBrowsable(Never)]
-public sealed record VoterView(string Address)
+internal sealed record VoterView(string Address)
 {
     /// <summary>The maximum number of voters in a view. It exceeds the size of a voter set, because old and new sets may overlap.</summary>
     public const int MaxVoters = 16;

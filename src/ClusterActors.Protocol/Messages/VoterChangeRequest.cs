@@ -3,8 +3,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>Action 110: asks the leader to add or remove one voter (PROTOCOL.md section 4.6).</summary>
 /// <param name="Node">Parameter <c>add</c> or <c>remove</c>: the server's node id or cluster address.</param>
 /// <param name="Adds">Whether the server is to vote.</param>
-[EditorBrowsable(Never)]
-public sealed record VoterChangeRequest(string Node, bool Adds) : Message
+internal sealed record VoterChangeRequest(string Node, bool Adds) : Message
 {
     internal const int Action = 110;
 

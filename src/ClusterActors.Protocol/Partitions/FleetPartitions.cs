@@ -3,8 +3,7 @@ using System.Globalization;
 namespace ClusterActors.Protocol.Partitions;
 
 /// <summary>Maps keys to the partitions of the fleet store, and partitions to their origin names (PROTOCOL.md section 4.14).</summary>
-[EditorBrowsable(Never)]
-public static class FleetPartitions
+internal static class FleetPartitions
 {
     /// <summary>The maximum number of partitions.</summary>
     public const int MaxCount = 256;

@@ -6,8 +6,7 @@ namespace ClusterActors.Protocol.Partitions;
 /// Action 74: a worker reports its partitions to the leader, which replies with the placement table (PROTOCOL.md section 4.14).
 /// </summary>
 /// <param name="Report">Parameter <c>report</c>, a JSON object.</param>
-[EditorBrowsable(Never)]
-public sealed record PlacementRequest(string Report) : Message
+internal sealed record PlacementRequest(string Report) : Message
 {
     internal const int Action = 74;
 

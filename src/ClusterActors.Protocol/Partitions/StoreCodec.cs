@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Partitions;
 /// Encodes the items of <see cref="BackupMessage.Forwarded"/> (PROTOCOL.md section 4.14). An item is a fixed sequence of
 /// fields. Numbers are unsigned LEB128, and byte strings follow their length. Decoded items refer to the memory that was read.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class StoreCodec
+internal static class StoreCodec
 {
     private const int MaxNumberBytes = 10;
 

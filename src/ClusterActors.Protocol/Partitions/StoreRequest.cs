@@ -7,8 +7,7 @@ namespace ClusterActors.Protocol.Partitions;
 /// <param name="Operation">What to do.</param>
 /// <param name="Partition">The partition, or <see cref="AnyPartition"/>.</param>
 /// <param name="Key">The key, or the prefix of a list or watch.</param>
-[EditorBrowsable(Never)]
-public sealed record StoreRequest(long Id, StoreOperation Operation, int Partition, ReadOnlyMemory<byte> Key)
+internal sealed record StoreRequest(long Id, StoreOperation Operation, int Partition, ReadOnlyMemory<byte> Key)
 {
     /// <summary>
     /// Asks the receiver to find the key's primary and to retry as it does for its own callers. Valid for get, put, remove and add.
@@ -29,8 +28,7 @@ public sealed record StoreRequest(long Id, StoreOperation Operation, int Partiti
 }
 
 /// <summary>The operations of a <see cref="StoreRequest"/>.</summary>
-[EditorBrowsable(Never)]
-public enum StoreOperation
+internal enum StoreOperation
 {
     /// <summary>Reads an entry.</summary>
     Get = 1,
@@ -66,8 +64,7 @@ public enum StoreOperation
 /// <summary>The result of a <see cref="StoreRequest"/>, or a notification for its watches (PROTOCOL.md section 4.14).</summary>
 /// <param name="Id">The id of the request; 0 in a notification.</param>
 /// <param name="Status">The result, which decides what the other members mean.</param>
-[EditorBrowsable(Never)]
-public sealed record StoreResponse(long Id, StoreStatus Status)
+internal sealed record StoreResponse(long Id, StoreStatus Status)
 {
     /// <summary>The version of the entry or the change. In a conflict it is null if the entry does not exist.</summary>
     public EntryVersion? Version { get; init; }
@@ -95,8 +92,7 @@ public sealed record StoreResponse(long Id, StoreStatus Status)
 }
 
 /// <summary>The statuses of a <see cref="StoreResponse"/>.</summary>
-[EditorBrowsable(Never)]
-public enum StoreStatus
+internal enum StoreStatus
 {
     /// <summary>The operation succeeded.</summary>
     Done = 1,

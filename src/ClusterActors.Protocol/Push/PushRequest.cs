@@ -5,8 +5,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Protocol.Push;
 
 /// <summary>What a <see cref="PushRequest"/> asks for.</summary>
-[EditorBrowsable(Never)]
-public enum PushAction
+internal enum PushAction
 {
     /// <summary>Sends the payload. The reply is a <see cref="PushResult"/>.</summary>
     Send,
@@ -20,8 +19,7 @@ public enum PushAction
 
 /// <summary>A request of a backend: the content of action 31 with <c>for=push</c> (PROTOCOL.md section 4.17).</summary>
 /// <param name="Action">What it asks for.</param>
-[EditorBrowsable(Never)]
-public sealed record PushRequest(PushAction Action)
+internal sealed record PushRequest(PushAction Action)
 {
     /// <summary>Selects the connections of a user.</summary>
     public string? User { get; init; }
@@ -133,8 +131,7 @@ public sealed record OnlineConnection(
     [Description("Omitted for an anonymous client.")] string? User = null);
 
 /// <summary>Converts <see cref="PushRequest"/>, <see cref="PushResult"/> and <see cref="Presence"/> to and from JSON.</summary>
-[EditorBrowsable(Never)]
-public static class PushJson
+internal static class PushJson
 {
     /// <summary>Returns the JSON of a value.</summary>
     public static byte[] Write<T>(T value) => JsonSerializer.SerializeToUtf8Bytes(value, typeof(T), PushJsonContext.Default);

@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Reloading;
 /// Action 100: the receiving server reads its configuration again (PROTOCOL.md section 4.18). The reply is
 /// <see cref="ReloadResult"/>.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed record ReloadRequest : Message
+internal sealed record ReloadRequest : Message
 {
     internal const int Action = 100;
 
@@ -34,8 +33,7 @@ public sealed record ReloadRequest : Message
 /// <param name="NeedRestart">The changes that take effect only after a restart.</param>
 /// <param name="Errors">The errors in the configuration. If there are any, nothing has changed.</param>
 /// <param name="Secrets">The fingerprints of the secrets that the server accepts now, by setting.</param>
-[EditorBrowsable(Never)]
-public sealed record ReloadResult(
+internal sealed record ReloadResult(
     string Node,
     IReadOnlyList<SettingChange> Applied,
     IReadOnlyList<SettingChange> NeedRestart,
@@ -68,8 +66,7 @@ public sealed record ReloadResult(
 /// <param name="Key">The key, relative to <c>clusterActors</c> unless it starts with <c>akka.</c>.</param>
 /// <param name="Before">The value in use.</param>
 /// <param name="After">The value in the configuration.</param>
-[EditorBrowsable(Never)]
-public sealed record SettingChange(string Key, string Before, string After)
+internal sealed record SettingChange(string Key, string Before, string After)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Key}: {Before} -> {After}";

@@ -8,8 +8,7 @@ namespace ClusterActors.Protocol.Rooms;
 /// Action 80: asks any server about the rooms of its fleet (PROTOCOL.md section 4.16). Without parameters, it asks only for
 /// the counts. The reply is <see cref="RoomsView"/>.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed record RoomsRequest : Message
+internal sealed record RoomsRequest : Message
 {
     /// <summary>The maximum of <see cref="Count"/>.</summary>
     public const int MaxCount = 500;

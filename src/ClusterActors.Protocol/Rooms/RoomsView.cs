@@ -9,8 +9,7 @@ namespace ClusterActors.Protocol.Rooms;
 /// <param name="Silent">The node ids of those that did not reply.</param>
 /// <param name="Running">The requested running rooms, ordered by type and id.</param>
 /// <param name="Stored">What the requested room has stored; null if nothing.</param>
-[EditorBrowsable(Never)]
-public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<string> Silent, IReadOnlyList<RunningRoom> Running, SavedRoom? Stored = null)
+internal sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<string> Silent, IReadOnlyList<RunningRoom> Running, SavedRoom? Stored = null)
 {
     /// <summary>How many subscribers or one-way calls a list has at most.</summary>
     internal const int MaxItems = 50;
@@ -111,8 +110,7 @@ public sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyList<
 /// <param name="HasLease">Whether it may run rooms now.</param>
 /// <param name="OverdueAlarms">The alarms in its part of the alarm index that are late.</param>
 /// <param name="Types">Its figures for each room type.</param>
-[EditorBrowsable(Never)]
-public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, IReadOnlyList<RoomTypeFigures> Types)
+internal sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, IReadOnlyList<RoomTypeFigures> Types)
 {
     /// <summary>Why the worker cannot use the store of its rooms; null if it can.</summary>
     public string? Problem { get; init; }
@@ -130,12 +128,10 @@ public sealed record RoomWorker(string Node, bool HasLease, long OverdueAlarms, 
 /// <param name="Count">How many of the deleted rooms had state or alarms.</param>
 /// <param name="Next">Where the next page begins; null after the last.</param>
 /// <param name="Problem">Why not all rooms of the page were deleted.</param>
-[EditorBrowsable(Never)]
-public sealed record DeletedRooms(int Count, string? Next = null, string? Problem = null);
+internal sealed record DeletedRooms(int Count, string? Next = null, string? Problem = null);
 
 /// <summary>One page of the rooms that have state or alarms.</summary>
-[EditorBrowsable(Never)]
-public sealed class SavedRooms
+internal sealed class SavedRooms
 {
     /// <summary>The ids of the rooms, in the order of the store.</summary>
     public required IReadOnlyList<string> Ids { get; init; }
@@ -156,22 +152,19 @@ public sealed class SavedRooms
 /// <param name="Calls">The calls that have run.</param>
 /// <param name="Failures">Those of them that failed.</param>
 /// <param name="DurationMs">Their total duration in milliseconds.</param>
-[EditorBrowsable(Never)]
-public sealed record RoomTypeFigures(string Type, long Live, long Calls, long Failures, double DurationMs);
+internal sealed record RoomTypeFigures(string Type, long Live, long Calls, long Failures, double DurationMs);
 
 /// <summary>A room that is in memory.</summary>
 /// <param name="Type">The room's type.</param>
 /// <param name="Id">The room's id.</param>
 /// <param name="Node">The worker that runs it.</param>
-[EditorBrowsable(Never)]
-public sealed record RunningRoom(string Type, string Id, string Node);
+internal sealed record RunningRoom(string Type, string Id, string Node);
 
 /// <summary>What a room has saved.</summary>
 /// <param name="State">The state's JSON in UTF-8; empty if there is none. It is base64 on the wire, which bounds its size there.</param>
 /// <param name="Alarms">When each alarm is due.</param>
 /// <param name="Problem">Why the record or the store cannot be read.</param>
-[EditorBrowsable(Never)]
-public sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null)
+internal sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary<string, DateTimeOffset> Alarms, string? Problem = null)
 {
     /// <summary>Its undelivered one-way calls.</summary>
     [JsonInclude]

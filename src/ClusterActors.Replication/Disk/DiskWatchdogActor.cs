@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Replication.Rules;

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Stores;
 using static ClusterActors.Core.Telemetry.Measurements;
 
 namespace ClusterActors.Replication.Hosting;

@@ -1,11 +1,9 @@
 using System.Globalization;
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Backup;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Replication.Primaries;
 

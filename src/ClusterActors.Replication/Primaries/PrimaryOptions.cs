@@ -1,6 +1,5 @@
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Hosting;

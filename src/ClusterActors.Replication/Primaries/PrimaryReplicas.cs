@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;

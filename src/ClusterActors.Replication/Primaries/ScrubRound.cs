@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Transfer;

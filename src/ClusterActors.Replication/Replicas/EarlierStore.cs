@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Failover;
 using ClusterActors.Replication.Rules;
+using ClusterActors.Replication.Stores;
 using ClusterActors.Store.Log;
 
 namespace ClusterActors.Replication.Replicas;

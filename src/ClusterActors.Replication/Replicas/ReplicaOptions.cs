@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Backup;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 

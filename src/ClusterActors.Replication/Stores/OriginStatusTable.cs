@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 
-namespace ClusterActors.Actors.Backup;
+namespace ClusterActors.Replication.Stores;
 
 /// <summary>
 /// The status of the stores that this node serves or created. Primaries write it, and reports read it directly. Thread-safe.
@@ -11,8 +11,7 @@ namespace ClusterActors.Actors.Backup;
 /// Ages in the table do not advance. Publish an origin at least once per report, and before replying to a command about it,
 /// so that no later report shows the earlier state.
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed class OriginStatusTable
+internal sealed class OriginStatusTable
 {
     private sealed record Row(OriginView View, long PublishCount);
 

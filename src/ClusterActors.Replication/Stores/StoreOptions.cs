@@ -1,6 +1,5 @@
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;
 using ClusterActors.Replication.Rules;

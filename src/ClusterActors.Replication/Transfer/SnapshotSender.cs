@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Store.Entries;

@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;

@@ -1,4 +1,3 @@
-using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
-using ClusterActors.Actors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Classes;

@@ -1,11 +1,9 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms;
-using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms.Classes;
 
 /// <summary>What reflection finds in a registered room class. Only the types listed here are ever deserialized.</summary>
 /// <param name="Name">The stored name.</param>

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Classes;

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.History;

@@ -1,11 +1,9 @@
 using System.Text.Json;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
-using ClusterActors.Rooms;
 using ClusterActors.Rooms.Access;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
-using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
@@ -15,7 +13,7 @@ using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
 
-namespace ClusterActors.Actors.Rooms;
+namespace ClusterActors.Rooms.Features;
 
 /// <summary>Checks and serializes the calls to one room.</summary>
 /// <remarks>The way of a call is in docs/contribute/source-map.md, "Three paths through the code".</remarks>

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;

@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Rooms.Classes;
 using Microsoft.Extensions.Options;
 
 namespace ClusterActors.Rooms.Hosting;

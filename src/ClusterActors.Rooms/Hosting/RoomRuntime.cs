@@ -1,11 +1,11 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.History;

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Hosting;

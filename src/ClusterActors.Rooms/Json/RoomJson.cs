@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;

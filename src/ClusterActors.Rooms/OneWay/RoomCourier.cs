@@ -3,7 +3,6 @@ using Akka.Event;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
-using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 

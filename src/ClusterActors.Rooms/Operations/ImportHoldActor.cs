@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Rooms.Context;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace ClusterActors.Rooms.Json;
+namespace ClusterActors.Rooms.Primitives;
 
 /// <summary>Embeds bytes that are JSON already, exactly as they are.</summary>
 internal sealed class RawJson : JsonConverter<byte[]>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Records;
 

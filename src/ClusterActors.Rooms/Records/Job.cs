@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text.Json.Serialization;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Records;

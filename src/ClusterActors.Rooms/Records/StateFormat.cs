@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 

@@ -2,12 +2,10 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
-using ClusterActors.Rooms.Requests;
 
-namespace ClusterActors.Rooms.Keys;
+namespace ClusterActors.Rooms.Requests;
 
 /// <summary>Derives the keys of calls. The hashes are stored, and all workers must agree on them, so they must never change.</summary>
 internal static class KeyHashes

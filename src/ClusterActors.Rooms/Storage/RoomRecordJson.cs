@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
-using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;

@@ -1,5 +1,5 @@
 using System.Collections.Frozen;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Types;

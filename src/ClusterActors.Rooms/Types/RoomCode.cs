@@ -1,6 +1,6 @@
 using System.Collections.Frozen;
 using System.Reflection;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Records;
 using Microsoft.Extensions.DependencyInjection;

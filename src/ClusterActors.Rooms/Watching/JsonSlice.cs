@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
-using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Watching;
 

@@ -1,4 +1,5 @@
 using System.Security.Claims;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Handshake;

@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 

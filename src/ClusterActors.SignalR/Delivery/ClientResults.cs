@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using System.Text.Json;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Handshake;

@@ -1,12 +1,13 @@
 using System.Collections.Frozen;
 using System.Diagnostics;
-using ClusterActors.Actors.Groups;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Telemetry;
+using ClusterActors.Worker.Groups;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Handshake;
 using ClusterActors.SignalR.Connections;
+using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.SignalR.Delivery;
 

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace ClusterActors.SignalR.Delivery;

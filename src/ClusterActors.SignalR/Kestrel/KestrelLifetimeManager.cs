@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
 using Microsoft.Extensions.DependencyInjection;

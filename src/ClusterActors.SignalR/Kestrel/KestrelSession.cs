@@ -1,9 +1,10 @@
 using System.Net;
-using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.Worker.Clients;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Http.Connections.Features;

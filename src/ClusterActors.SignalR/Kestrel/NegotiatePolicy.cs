@@ -1,10 +1,10 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Abstractions.Handlers;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.SignalR.Connections;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.Routing;

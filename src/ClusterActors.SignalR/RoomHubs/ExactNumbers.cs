@@ -4,7 +4,6 @@ using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
-using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Watching;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 
 namespace ClusterActors.SignalR.RoomHubs;
 

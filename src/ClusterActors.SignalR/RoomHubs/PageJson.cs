@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;

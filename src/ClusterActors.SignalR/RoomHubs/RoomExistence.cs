@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Features;

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.SignalR.Kestrel;
 using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Authorization;

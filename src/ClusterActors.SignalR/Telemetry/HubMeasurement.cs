@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Reflection;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.RoomHubs;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -6,8 +6,7 @@ namespace ClusterActors.Store.Entries;
 /// <param name="operation">What failed, as a verb.</param>
 /// <param name="directory">The directory of the entries.</param>
 /// <param name="inner">The underlying error.</param>
-[EditorBrowsable(Never)]
-public sealed class EntriesFailedException(string operation, string directory, Exception inner)
+internal sealed class EntriesFailedException(string operation, string directory, Exception inner)
     : IOException($"cannot {operation} the entries in {directory}: {inner?.Message}", inner)
 {
     /// <summary>What failed, as a verb.</summary>
@@ -21,8 +20,7 @@ public sealed class EntriesFailedException(string operation, string directory, E
 /// <param name="path">The file, or its directory if the file is unknown.</param>
 /// <param name="reason">A human-readable description.</param>
 /// <param name="inner">The RocksDB error, or <see langword="null"/>.</param>
-[EditorBrowsable(Never)]
-public sealed class EntriesDamagedException(string path, string reason, Exception? inner)
+internal sealed class EntriesDamagedException(string path, string reason, Exception? inner)
     : Exception($"{path} is damaged: {reason}", inner)
 {
     /// <summary>The file, or its directory if the file is unknown.</summary>
@@ -31,5 +29,4 @@ public sealed class EntriesDamagedException(string path, string reason, Exceptio
 
 /// <summary>The native RocksDB library cannot be loaded on this system.</summary>
 /// <param name="reason">Names the library and the cause.</param>
-[EditorBrowsable(Never)]
-public sealed class EntriesLibraryException(string reason) : IOException(reason);
+internal sealed class EntriesLibraryException(string reason) : IOException(reason);

@@ -6,8 +6,7 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Store.Entries;
 
 /// <summary>A snapshot of the entries at a batch boundary. Use it on one thread at a time.</summary>
-[EditorBrowsable(Never)]
-public sealed class EntriesView : IDisposable
+internal sealed class EntriesView : IDisposable
 {
     private readonly KeySpace _keys;
     private readonly nint _snapshot;

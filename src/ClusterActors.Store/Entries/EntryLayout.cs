@@ -78,22 +78,19 @@ internal static class EntryLayout
 /// <param name="Version">The record that wrote it.</param>
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none. An expired entry stays until a record removes it.</param>
 /// <param name="Value">The value.</param>
-[EditorBrowsable(Never)]
-public sealed record Entry(LogPoint Version, long Expiry, ReadOnlyMemory<byte> Value);
+internal sealed record Entry(LogPoint Version, long Expiry, ReadOnlyMemory<byte> Value);
 
 /// <summary>A part of a snapshot.</summary>
 /// <param name="Records">One put record per entry, with the entry's version, in key order.</param>
 /// <param name="Count">The number of entries; 0 at the end of the snapshot.</param>
 /// <param name="LastKey">The last key: the next chunk is read after it.</param>
-[EditorBrowsable(Never)]
-public sealed record EntryChunk(ReadOnlyMemory<byte> Records, int Count, ReadOnlyMemory<byte> LastKey);
+internal sealed record EntryChunk(ReadOnlyMemory<byte> Records, int Count, ReadOnlyMemory<byte> LastKey);
 
 /// <summary>An entry without its value.</summary>
 /// <param name="Key">The key.</param>
 /// <param name="Version">The record that wrote it.</param>
 /// <param name="Expiry">Expiry time in Unix milliseconds; 0 for none.</param>
-[EditorBrowsable(Never)]
-public sealed record EntryName(ReadOnlyMemory<byte> Key, LogPoint Version, long Expiry);
+internal sealed record EntryName(ReadOnlyMemory<byte> Key, LogPoint Version, long Expiry);
 
 /// <summary>The last applied record. It is written in the same RocksDB batch as that record's changes.</summary>
 /// <param name="Point">The record.</param>

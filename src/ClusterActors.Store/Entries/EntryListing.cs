@@ -70,12 +70,10 @@ internal static class EntryListing
 /// <summary>One page of keys.</summary>
 /// <param name="Names">The keys, in byte order.</param>
 /// <param name="HasMore">Whether more keys follow.</param>
-[EditorBrowsable(Never)]
-public sealed record EntryPage(IReadOnlyList<EntryName> Names, bool HasMore);
+internal sealed record EntryPage(IReadOnlyList<EntryName> Names, bool HasMore);
 
 /// <summary>The hash of a key range. It is equal in two stores that applied the same records.</summary>
 /// <param name="Through">The last key of the range; <see langword="null"/> if the range extends to the end.</param>
 /// <param name="Count">The number of entries.</param>
 /// <param name="Hash">XXH128 over keys, versions, expiries and values.</param>
-[EditorBrowsable(Never)]
-public sealed record RangeHash(ReadOnlyMemory<byte>? Through, long Count, UInt128 Hash);
+internal sealed record RangeHash(ReadOnlyMemory<byte>? Through, long Count, UInt128 Hash);

@@ -12,8 +12,7 @@ namespace ClusterActors.Store.Entries;
 /// see whole batches. After <see cref="Dispose"/>, reads throw <see cref="ObjectDisposedException"/>. RocksDB closes when
 /// the last read and view have ended.
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed class EntryStore : IDisposable
+internal sealed class EntryStore : IDisposable
 {
     private readonly string _directory;
     private readonly Rocks _rocks;
@@ -380,8 +379,7 @@ public sealed class EntryStore : IDisposable
 }
 
 /// <summary>Configures the entries. They use the block cache, plus 1.5 times the write buffer, plus a few MB of memory.</summary>
-[EditorBrowsable(Never)]
-public sealed record EntriesOptions
+internal sealed record EntriesOptions
 {
     /// <summary>Size of the block cache, including indexes and filters.</summary>
     public long BlockCacheBytes { get; init; } = 32 * 1024 * 1024;

@@ -9,8 +9,7 @@ namespace ClusterActors.Store.Files;
 /// </summary>
 /// <param name="path">The absolute path. The first write creates its directory.</param>
 /// <param name="maxBytes">The maximum size to read.</param>
-[EditorBrowsable(Never)]
-public sealed class DurableFile(string path, int maxBytes)
+internal sealed class DurableFile(string path, int maxBytes)
 {
     private readonly string _directory = Path.GetDirectoryName(path)!;
 
@@ -81,8 +80,7 @@ public sealed class DurableFile(string path, int maxBytes)
 /// Installs and removes directories atomically, so that a crash leaves all of a directory or none. Temporary directories are
 /// siblings whose names contain <c>~</c>, which no node id does.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class DirectoryMove
+internal static class DirectoryMove
 {
     /// <summary>Returns the path at which a directory is built. Leftovers there after a crash can be discarded.</summary>
     public static string UnfinishedOf(string path) => path + "~new";

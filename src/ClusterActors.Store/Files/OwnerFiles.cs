@@ -6,8 +6,7 @@ namespace ClusterActors.Store.Files;
 /// Creates directories (mode 0700) and files (0600) that only the current user can read. Existing directories keep their
 /// mode, because an operator may have changed it on purpose. On Windows, permissions are inherited from the parent.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class OwnerFiles
+internal static class OwnerFiles
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
     private const UnixFileMode FileMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -9,8 +9,7 @@ namespace ClusterActors.Store.Files;
 /// hash of the same object with an empty <c>sha256</c>. A file is valid only if writing its content again gives identical
 /// bytes.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class SealedJson
+internal static class SealedJson
 {
     private const int Format = 1;
     private const string FormatName = "format";
@@ -118,8 +117,7 @@ public static class SealedJson
 /// Reads members of a JSON object strictly. A missing or invalid member throws a <see cref="FormatException"/> that names
 /// it.
 /// </summary>
-[EditorBrowsable(Never)]
-public static class JsonMembers
+internal static class JsonMembers
 {
     /// <summary>Reads an integer.</summary>
     /// <param name="element">The object.</param>
@@ -165,8 +163,7 @@ public static class JsonMembers
 
 /// <summary>The result of loading a file.</summary>
 /// <typeparam name="T">The type of its content.</typeparam>
-[EditorBrowsable(Never)]
-public abstract record Stored<T>
+internal abstract record Stored<T>
     where T : class
 {
     private Stored()
@@ -203,8 +200,7 @@ public abstract record Stored<T>
 /// </summary>
 /// <param name="path">The file, or its directory if the file is unknown.</param>
 /// <param name="reason">Describes the unsupported format.</param>
-[EditorBrowsable(Never)]
-public sealed class NewerFormatException(string path, string reason)
+internal sealed class NewerFormatException(string path, string reason)
     : IOException(
         $"{path} was written by a newer version of this program, and this version is too old to read it. "
             + $"Nothing is damaged; start the newer version ({reason})");

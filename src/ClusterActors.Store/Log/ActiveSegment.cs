@@ -174,5 +174,4 @@ internal sealed class Segment(SegmentHeader header)
 /// <param name="First">Sequence of the first record that is, or will be, in it.</param>
 /// <param name="Last">Sequence of the last record in it; one less than the first when there is none yet.</param>
 /// <param name="Bytes">Bytes that are in use in it; the file itself may be longer.</param>
-[EditorBrowsable(Never)]
-public sealed record LogSegment(string Name, long First, long Last, long Bytes);
+internal sealed record LogSegment(string Name, long First, long Last, long Bytes);

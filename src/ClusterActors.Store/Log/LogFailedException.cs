@@ -4,8 +4,7 @@ namespace ClusterActors.Store.Log;
 /// A log operation failed: the disk is full or failing, or access is denied. After a failed change the log is read-only, and
 /// every further change throws this exception again. Its index stays valid, and a restart recovers what is on disk.
 /// </summary>
-[EditorBrowsable(Never)]
-public class LogFailedException : IOException
+internal class LogFailedException : IOException
 {
     /// <param name="operation">What failed, as a verb: <c>write</c>, <c>create</c>, ...</param>
     /// <param name="path">The file or directory.</param>
@@ -26,8 +25,7 @@ public class LogFailedException : IOException
 
 /// <summary>A log that was intact at opening has become corrupt.</summary>
 /// <param name="damage">The location and kind of the damage.</param>
-[EditorBrowsable(Never)]
-public sealed class LogDamagedException(LogDamage damage) : Exception(damage?.ToString())
+internal sealed class LogDamagedException(LogDamage damage) : Exception(damage?.ToString())
 {
     /// <summary>The location and kind of the damage.</summary>
     public LogDamage Damage { get; } = damage!;
@@ -37,8 +35,7 @@ public sealed class LogDamagedException(LogDamage damage) : Exception(damage?.To
 /// <param name="FilePath">The file.</param>
 /// <param name="Offset">The byte offset in the file.</param>
 /// <param name="Reason">A human-readable description.</param>
-[EditorBrowsable(Never)]
-public sealed record LogDamage(string FilePath, long Offset, string Reason)
+internal sealed record LogDamage(string FilePath, long Offset, string Reason)
 {
     /// <summary>Returns a human-readable description.</summary>
     public override string ToString() => $"{FilePath} is damaged at byte {Offset}: {Reason}";
@@ -50,8 +47,7 @@ public sealed record LogDamage(string FilePath, long Offset, string Reason)
 /// </summary>
 /// <param name="path">The file.</param>
 /// <param name="cause">The underlying error.</param>
-[EditorBrowsable(Never)]
-public sealed class LogNoRoomException(string path, Exception cause) : LogFailedException("create", path, cause);
+internal sealed class LogNoRoomException(string path, Exception cause) : LogFailedException("create", path, cause);
 
 /// <summary>
 /// A sync failed. It is never retried: the operating system may have dropped the pages that it could not write, so a second
@@ -59,5 +55,4 @@ public sealed class LogNoRoomException(string path, Exception cause) : LogFailed
 /// </summary>
 /// <param name="path">The file or directory.</param>
 /// <param name="cause">The underlying error.</param>
-[EditorBrowsable(Never)]
-public sealed class LogSyncException(string path, Exception cause) : LogFailedException("sync", path, cause);
+internal sealed class LogSyncException(string path, Exception cause) : LogFailedException("sync", path, cause);

@@ -5,8 +5,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Store.Log;
 
 /// <summary>Describes the records of a log without their contents.</summary>
-[EditorBrowsable(Never)]
-public sealed record LogIndex
+internal sealed record LogIndex
 {
     /// <summary>
     /// The record before the first retained one: a dropped record, a snapshot point, or <see cref="LogPoint.Beginning"/>.

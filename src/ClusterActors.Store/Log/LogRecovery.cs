@@ -128,8 +128,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
 }
 
 /// <summary>The result of opening a log.</summary>
-[EditorBrowsable(Never)]
-public abstract record LogOpening
+internal abstract record LogOpening
 {
     private LogOpening()
     {
@@ -255,5 +254,4 @@ internal sealed class LogTruncator(ILogDisk disk)
 /// <param name="Offset">The first truncated byte.</param>
 /// <param name="Length">The number of truncated bytes.</param>
 /// <param name="Reason">Why they were invalid.</param>
-[EditorBrowsable(Never)]
-public sealed record TornTail(string FilePath, long Offset, long Length, string Reason);
+internal sealed record TornTail(string FilePath, long Offset, long Length, string Reason);

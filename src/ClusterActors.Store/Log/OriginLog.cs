@@ -5,8 +5,7 @@ namespace ClusterActors.Store.Log;
 /// and are durable once synced. Not thread-safe. Members other than <see cref="Index"/> and <see cref="Segments"/> may block
 /// on the disk.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class OriginLog : IStoreLog, IDisposable
+internal sealed class OriginLog : IStoreLog, IDisposable
 {
     private readonly ILogDisk _disk;
     private readonly LogOptions _options;
@@ -288,8 +287,7 @@ public sealed class OriginLog : IStoreLog, IDisposable
 }
 
 /// <summary>Configures a log.</summary>
-[EditorBrowsable(Never)]
-public sealed record LogOptions
+internal sealed record LogOptions
 {
     /// <summary>The smallest segment.</summary>
     public const long MinSegmentBytes = 4 * 1024;
@@ -319,8 +317,7 @@ public sealed record LogOptions
 /// </summary>
 /// <param name="Term">Its term.</param>
 /// <param name="Sequence">Its sequence, counted from 1 without gaps; 0 before the first.</param>
-[EditorBrowsable(Never)]
-public readonly record struct LogPoint(LogTerm Term, long Sequence)
+internal readonly record struct LogPoint(LogTerm Term, long Sequence)
 {
     /// <summary>The point before the first record of an origin.</summary>
     public static LogPoint Beginning => default;
@@ -332,8 +329,7 @@ public readonly record struct LogPoint(LogTerm Term, long Sequence)
 /// <summary>The term a record was written in. Terms are compared as a pair, ownership first.</summary>
 /// <param name="Ownership">The ownership number from the origin's register; 0 or more.</param>
 /// <param name="Start">Counts the primary's starts within that ownership; 0 or more.</param>
-[EditorBrowsable(Never)]
-public readonly record struct LogTerm(long Ownership, long Start) : IComparable<LogTerm>
+internal readonly record struct LogTerm(long Ownership, long Start) : IComparable<LogTerm>
 {
     /// <inheritdoc/>
     public int CompareTo(LogTerm other) =>

@@ -5,8 +5,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Store.Log;
 
 /// <summary>An immutable batch of consecutive records. The same bytes are written to the log and sent to replicas.</summary>
-[EditorBrowsable(Never)]
-public sealed class RecordGroup
+internal sealed class RecordGroup
 {
     private RecordGroup(ReadOnlyMemory<byte> bytes, int count, ImmutableArray<LogPoint> terms, LogPoint last)
     {
@@ -118,8 +117,7 @@ public sealed class RecordGroup
 }
 
 /// <summary>Encodes the records of one batch and assigns their sequences. Single use; not thread-safe.</summary>
-[EditorBrowsable(Never)]
-public sealed class GroupWriter
+internal sealed class GroupWriter
 {
     private const int MinInitialBytes = 1024;
     private const int MaxInitialBytes = 64 * 1024;
@@ -183,8 +181,7 @@ public sealed class GroupWriter
 }
 
 /// <summary>A record that refers to the bytes it was read from.</summary>
-[EditorBrowsable(Never)]
-public readonly ref struct LogRecord
+internal readonly ref struct LogRecord
 {
     /// <summary>Its term and sequence.</summary>
     public required LogPoint Point { get; init; }
@@ -206,8 +203,7 @@ public readonly ref struct LogRecord
 }
 
 /// <summary>What a record does. The numeric value is stored on disk.</summary>
-[EditorBrowsable(Never)]
-public enum RecordOperation
+internal enum RecordOperation
 {
     /// <summary>No operation; never in a record.</summary>
     None = 0,
@@ -223,8 +219,7 @@ public enum RecordOperation
 }
 
 /// <summary>Size limits of a record.</summary>
-[EditorBrowsable(Never)]
-public static class RecordLimits
+internal static class RecordLimits
 {
     /// <summary>Maximum size of a key. The minimum is 1 byte.</summary>
     public const int MaxKeyBytes = 1024;

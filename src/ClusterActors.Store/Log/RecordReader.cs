@@ -5,8 +5,7 @@ using ClusterActors.Protocol;
 namespace ClusterActors.Store.Log;
 
 /// <summary>Reads records in the <see cref="RecordLayout"/>. It never throws on invalid input.</summary>
-[EditorBrowsable(Never)]
-public static class RecordReader
+internal static class RecordReader
 {
     /// <summary>Reads one record from the start of the input.</summary>
     /// <param name="input">The bytes. Advanced past the record on success, and otherwise unchanged.</param>
@@ -65,8 +64,7 @@ public static class RecordReader
 }
 
 /// <summary>The result of reading a record.</summary>
-[EditorBrowsable(Never)]
-public enum RecordStatus
+internal enum RecordStatus
 {
     /// <summary>A whole record was consumed from the input.</summary>
     Done,
@@ -107,8 +105,7 @@ internal static class RecordLayout
 }
 
 /// <summary>Writes records, whose layout is in <see cref="RecordLayout"/>.</summary>
-[EditorBrowsable(Never)]
-public static class RecordWriter
+internal static class RecordWriter
 {
     /// <summary>Writes one record.</summary>
     /// <param name="output">The destination.</param>

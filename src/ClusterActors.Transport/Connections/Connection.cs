@@ -14,8 +14,7 @@ namespace ClusterActors.Transport.Connections;
 /// <see cref="Output"/> after the actor returns. Use its members only on the thread of its event loop, unless stated
 /// otherwise.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class Connection : IChannelHandler
+internal sealed class Connection : IChannelHandler
 {
     private readonly Socket _socket;
     private readonly ConnectionReader _reader;
@@ -532,8 +531,7 @@ internal enum ConnectionStage
 }
 
 /// <summary>The output and close limits of a connection. Section <c>connection</c> of the configuration.</summary>
-[EditorBrowsable(Never)]
-public sealed record ConnectionSettings
+internal sealed record ConnectionSettings
 {
     /// <summary>Pending output, in bytes, above which reading pauses until the output drops to half this value.</summary>
     public int OutputHighWater { get; init; } = 256 * 1024;
@@ -572,8 +570,7 @@ public sealed record ConnectionSettings
 }
 
 /// <summary>The id of a TCP connection, unique within the process.</summary>
-[EditorBrowsable(Never)]
-public readonly record struct ConnectionId(long Value)
+internal readonly record struct ConnectionId(long Value)
 {
     /// <inheritdoc/>
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);

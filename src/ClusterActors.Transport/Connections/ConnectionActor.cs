@@ -10,8 +10,7 @@ namespace ClusterActors.Transport.Connections;
 /// The actor of one connection. It runs on the connection's event loop, so it may use <see cref="Connection"/> directly. It
 /// stops when the connection ends, and the connection closes when the actor stops or fails.
 /// </summary>
-[EditorBrowsable(Never)]
-public abstract class ConnectionActor(Connection connection) : UntypedActor
+internal abstract class ConnectionActor(Connection connection) : UntypedActor
 {
     private sealed class Move(Connection connection, IRunnable mailbox) : IRoundEnd
     {
@@ -141,8 +140,7 @@ public abstract class ConnectionActor(Connection connection) : UntypedActor
 }
 
 /// <summary>The events that a connection sends to its actor, apart from received bytes.</summary>
-[EditorBrowsable(Never)]
-public static class ConnectionEvents
+internal static class ConnectionEvents
 {
     /// <summary>The connection has ended; nothing more can be sent.</summary>
     /// <param name="End">The reason.</param>
@@ -183,8 +181,7 @@ public static class ConnectionEvents
 }
 
 /// <summary>Why a connection ended.</summary>
-[EditorBrowsable(Never)]
-public enum ConnectionEnd
+internal enum ConnectionEnd
 {
     /// <summary>The peer closed cleanly.</summary>
     EndOfStream,
@@ -206,8 +203,7 @@ public enum ConnectionEnd
 }
 
 /// <summary>Creates the actor for a new connection. Each protocol implements this interface.</summary>
-[EditorBrowsable(Never)]
-public interface IConnectionFactory
+internal interface IConnectionFactory
 {
     /// <summary>Whether its connections go to the reserved loop, where there is one.</summary>
     bool WantsReserved => false;

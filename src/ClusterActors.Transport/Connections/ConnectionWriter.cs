@@ -320,8 +320,7 @@ internal interface IOutputSource
 }
 
 /// <summary>A reference-counted buffer that many connections send. One thread writes it; any event loop may read and release it.</summary>
-[EditorBrowsable(Never)]
-public sealed class SharedOutput
+internal sealed class SharedOutput
 {
     private readonly MemoryTotal _total;
     private readonly byte[] _buffer;

@@ -4,8 +4,7 @@ using System.Runtime.CompilerServices;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>Pending output. Holds pooled memory only while it is non-empty, so an idle connection holds none.</summary>
-[EditorBrowsable(Never)]
-public sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
+internal sealed class OutputBuffer : IBufferWriter<byte>, IDisposable
 {
     private const int MinRentBytes = 1024;
     private const int MaxInitialRentBytes = 64 * 1024;

@@ -5,8 +5,7 @@ using ClusterActors.Transport.Polling;
 namespace ClusterActors.Transport.Connections;
 
 /// <summary>Reads a preface that a peer may send even before TLS, such as a load balancer's PROXY header.</summary>
-[EditorBrowsable(Never)]
-public interface IPreface
+internal interface IPreface
 {
     /// <summary>Examines the first bytes of a connection.</summary>
     /// <param name="bytes">Everything that has arrived.</param>

@@ -7,8 +7,7 @@ namespace ClusterActors.Transport.Connections;
 /// Probes the peer's host with TCP keep-alive, which the peer's application does not see, and checks its acknowledgements.
 /// This needs Linux (<c>TCP_INFO</c>, tcp(7)). On other systems, no peer is considered lost.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class TcpProbe
+internal sealed class TcpProbe
 {
     private const int TcpLevel = 6;
     private const int TcpInfo = 11;

@@ -9,8 +9,7 @@ namespace ClusterActors.Transport.Dialing;
 /// It avoids the asynchronous socket calls of .NET. After one of them, the runtime watches the socket until it closes
 /// and wakes two of its own threads for every message, although an event loop reads it.
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed class Dialer(ListenSettings settings, TimeProvider time)
+internal sealed class Dialer(ListenSettings settings, TimeProvider time)
 {
     private const int MaxPauseMilliseconds = 32;
 

@@ -10,8 +10,7 @@ namespace ClusterActors.Transport.Listening;
 /// <summary>
 /// A thread that accepts connections on one port and passes each to an event loop. Disposing it leaves accepted connections open.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class AcceptLoop : IDisposable
+internal sealed class AcceptLoop : IDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
@@ -168,8 +167,7 @@ public sealed class AcceptLoop : IDisposable
 }
 
 /// <summary>The events that an accept loop reports.</summary>
-[EditorBrowsable(Never)]
-public static class AcceptEvents
+internal static class AcceptEvents
 {
     /// <summary>
     /// Accepting is paused for lack of file descriptors or memory, and is retried periodically. Connections wait in the
@@ -253,12 +251,10 @@ internal static partial class DescriptorReserve
 /// <summary>Thrown when a listening port cannot be opened.</summary>
 /// <param name="message">The endpoint and the reason.</param>
 /// <param name="inner">The underlying error.</param>
-[EditorBrowsable(Never)]
-public sealed class ListenFailureException(string message, Exception inner) : Exception(message, inner);
+internal sealed class ListenFailureException(string message, Exception inner) : Exception(message, inner);
 
 /// <summary>How listening sockets and the connections they accept are set up.</summary>
-[EditorBrowsable(Never)]
-public sealed record ListenSettings
+internal sealed record ListenSettings
 {
     /// <summary>The length of the listen backlog.</summary>
     public int Backlog { get; init; } = 4096;

@@ -16,8 +16,7 @@ namespace ClusterActors.Transport.Loops;
 /// get a turn after a fixed number of items. Work for a lane that has moved is forwarded to its new loop, even after this
 /// loop has exited.
 /// </remarks>
-[EditorBrowsable(Never)]
-public sealed class IoLoop
+internal sealed class IoLoop
 {
     private const int ReadBufferSize = 64 * 1024;
     private const int SweepMilliseconds = 500;
@@ -445,8 +444,7 @@ public sealed class IoLoop
 }
 
 /// <summary>Batches work during one round of an event loop and submits it at the end.</summary>
-[EditorBrowsable(Never)]
-public interface IRoundEnd
+internal interface IRoundEnd
 {
     /// <summary>Called on the loop's thread when it has run all available work and is about to wait. Must not throw.</summary>
     void RoundEnded();

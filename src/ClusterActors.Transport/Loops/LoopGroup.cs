@@ -9,8 +9,7 @@ namespace ClusterActors.Transport.Loops;
 /// The event loops of a node, as accept loops and dialers see them. <see cref="IoActor"/> publishes a lane here once its
 /// supervisor runs, and withdraws it before it stops.
 /// </summary>
-[EditorBrowsable(Never)]
-public sealed class LoopGroup(ConnectionSettings settings)
+internal sealed class LoopGroup(ConnectionSettings settings)
 {
     private sealed record Member(Lane Lane, IActorRef Supervisor);
 

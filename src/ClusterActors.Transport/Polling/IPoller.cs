@@ -8,8 +8,7 @@ namespace ClusterActors.Transport.Polling;
 /// Waits for the sockets of one event loop. All members but <see cref="Wake"/> are called on the loop's thread.
 /// Implementations differ in how they wait; the tests run every one through the same <c>TransportContract</c>.
 /// </summary>
-[EditorBrowsable(Never)]
-public interface IPoller : IDisposable
+internal interface IPoller : IDisposable
 {
     /// <summary>Takes over a connected socket and begins to watch it for reading.</summary>
     IChannel Register(Socket socket, IChannelHandler handler);
@@ -44,8 +43,7 @@ public interface IPoller : IDisposable
 /// A connected, non-blocking socket that belongs to one <see cref="IPoller"/>. Every member is called on the thread of the
 /// loop that owns the poller.
 /// </summary>
-[EditorBrowsable(Never)]
-public interface IChannel
+internal interface IChannel
 {
     /// <summary>The channel that the poller watches: this one, or the one that it wraps.</summary>
     IChannel Watched => this;
@@ -86,8 +84,7 @@ public interface IChannel
 }
 
 /// <summary>Receives a channel's readiness events, on the loop's thread and only during <see cref="IPoller.Dispatch"/>.</summary>
-[EditorBrowsable(Never)]
-public interface IChannelHandler
+internal interface IChannelHandler
 {
     /// <summary>Whether <see cref="OnReadable"/> would receive immediately, so that the poller may read ahead.</summary>
     bool WantsInput => false;
@@ -107,16 +104,14 @@ public interface IChannelHandler
 /// <param name="Error"><see cref="SocketError.Success"/>, <see cref="SocketError.WouldBlock"/>, or why the connection is broken.</param>
 /// <param name="HasMore">Whether to receive again without waiting for an event, even after a short read. The channel held
 /// input back for fairness.</param>
-[EditorBrowsable(Never)]
-public readonly record struct IoResult(int Count, SocketError Error, bool HasMore = false)
+internal readonly record struct IoResult(int Count, SocketError Error, bool HasMore = false)
 {
     /// <summary>The operation would block.</summary>
     public static IoResult WouldBlock => new(0, SocketError.WouldBlock);
 }
 
 /// <summary>How a node waits for its sockets: setting <c>connection.engine</c>.</summary>
-[EditorBrowsable(Never)]
-public enum PollEngine
+internal enum PollEngine
 {
     /// <summary><see cref="Epoll"/> on Linux, <see cref="Sockets"/> elsewhere.</summary>
     Auto,
@@ -129,8 +124,7 @@ public enum PollEngine
 }
 
 /// <summary>Creates pollers.</summary>
-[EditorBrowsable(Never)]
-public static class PollEngines
+internal static class PollEngines
 {
     /// <summary>Creates a poller for one loop.</summary>
     /// <exception cref="PlatformNotSupportedException">Epoll was requested on a system other than Linux.</exception>

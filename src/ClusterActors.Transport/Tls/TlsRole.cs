@@ -5,8 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterActors.Transport.Tls;
 
 /// <summary>The TLS role and options of a connection (RFC 8446).</summary>
-[EditorBrowsable(Never)]
-public abstract record TlsRole
+internal abstract record TlsRole
 {
     /// <summary>Whether the peer's first byte decides if the connection uses TLS.</summary>
     internal virtual bool CanBePlain => false;
@@ -74,8 +73,7 @@ public abstract record TlsRole
 /// <summary>Defines which client certificates are accepted.</summary>
 /// <param name="Authorities">The trusted issuers.</param>
 /// <param name="IsRequired">Whether a client without a certificate is refused.</param>
-[EditorBrowsable(Never)]
-public sealed record ClientCertificateRule(X509Certificate2Collection Authorities, bool IsRequired)
+internal sealed record ClientCertificateRule(X509Certificate2Collection Authorities, bool IsRequired)
 {
     internal bool Accepts(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         certificate is null ? !IsRequired : errors == SslPolicyErrors.None;

@@ -164,8 +164,7 @@ internal sealed class TlsSession : IDisposable
 }
 
 /// <summary>The result of a TLS handshake.</summary>
-[EditorBrowsable(Never)]
-public interface ITlsOutcome
+internal interface ITlsOutcome
 {
     /// <summary>Whether the handshake has succeeded and the connection is encrypted.</summary>
     bool IsEncrypted { get; }

@@ -1,6 +1,6 @@
 using System.ComponentModel;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms.Hosting;

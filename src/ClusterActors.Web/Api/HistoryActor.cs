@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Registry;
 
 namespace ClusterActors.Web.Api;
 

@@ -1,5 +1,5 @@
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;

@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using System.Net;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Client;
 using ClusterActors.Core;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Web.Api;
 

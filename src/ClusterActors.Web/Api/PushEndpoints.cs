@@ -1,7 +1,8 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Push;
+using ClusterActors.Worker.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;

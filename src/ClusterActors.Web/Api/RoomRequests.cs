@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Operations;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Inventory;

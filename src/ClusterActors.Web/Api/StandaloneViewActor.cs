@@ -1,13 +1,11 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Metrics;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Client;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Stores;
+using ClusterActors.Worker.Hosting;
 using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Web.Api;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Web.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

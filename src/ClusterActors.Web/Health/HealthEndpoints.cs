@@ -1,5 +1,4 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Web.Http;

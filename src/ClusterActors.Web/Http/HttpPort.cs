@@ -3,10 +3,9 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core;
 using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Web.Api;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Web.Api;

@@ -1,6 +1,6 @@
 using System.Net;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Web.Api;
 

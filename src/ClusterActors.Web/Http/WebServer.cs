@@ -1,8 +1,8 @@
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Web.Api;
 using ClusterActors.Web.Health;
 using ClusterActors.Web.Metrics;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Web.Http;
 using Microsoft.AspNetCore.Builder;

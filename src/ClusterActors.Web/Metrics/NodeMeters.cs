@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Telemetry;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;

@@ -1,6 +1,6 @@
 using Akka.Event;
 using Akka.Hosting;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using OpenTelemetry;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;

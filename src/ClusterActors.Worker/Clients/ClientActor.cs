@@ -1,8 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Ending;
 using ClusterActors.Protocol;

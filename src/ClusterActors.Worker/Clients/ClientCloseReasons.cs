@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;
 

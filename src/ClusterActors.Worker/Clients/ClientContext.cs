@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Telemetry;

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Worker.Clients.Dispatch;
 

@@ -1,16 +1,14 @@
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Telemetry;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;
+using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Worker.Clients;
 

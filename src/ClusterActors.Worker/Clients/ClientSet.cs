@@ -1,5 +1,5 @@
 using System.Runtime.InteropServices;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Worker.Clients;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Handshake;

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway.Tokens;

@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using System.Net;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Worker.Clients;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// A client whose connection another server of this process holds, such as Kestrel. The worker counts it, delivers the messages

@@ -1,14 +1,12 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using ClusterActors.Actors.Telemetry;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
 using ClusterActors.Transport.Loops;
-using ClusterActors.Worker;
-using ClusterActors.Worker.Clients;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// The <see cref="HostedClient"/>s of a worker. They have no event loop, so the thread of the groups actor is their lane: it

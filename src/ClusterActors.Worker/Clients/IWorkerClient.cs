@@ -1,8 +1,8 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Worker.Clients;
 
-namespace ClusterActors.Actors.Gateway.Clients;
+namespace ClusterActors.Worker.Clients;
 
 /// <summary>
 /// A client as groups, the search and moves see it. It is a <see cref="ClientHandle"/> on one of the worker's event loops, or a

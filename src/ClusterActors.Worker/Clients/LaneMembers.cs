@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Worker.Clients;

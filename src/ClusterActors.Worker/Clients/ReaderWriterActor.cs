@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Loops;

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Transport.Connections;

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;

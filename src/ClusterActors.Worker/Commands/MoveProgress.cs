@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Core.Hosting;
 
-namespace ClusterActors.Actors.Worker.Commands;
+namespace ClusterActors.Worker.Commands;
 
 /// <summary>The figures about moving clients that a worker reports. Thread-safe.</summary>
 internal sealed class MoveProgress

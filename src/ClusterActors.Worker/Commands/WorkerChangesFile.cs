@@ -1,5 +1,4 @@
 using ClusterActors.Actors;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Store.Files;

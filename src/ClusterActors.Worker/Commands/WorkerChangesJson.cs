@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol;
 

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Logs;
+using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Threads;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Worker.Exchange;

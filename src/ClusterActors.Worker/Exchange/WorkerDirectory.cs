@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Worker.Exchange;
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Worker.Exchange;
 

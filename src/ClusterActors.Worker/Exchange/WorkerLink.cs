@@ -1,6 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Worker.Exchange;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Groups;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Exchange;
 

@@ -1,8 +1,6 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Clients;

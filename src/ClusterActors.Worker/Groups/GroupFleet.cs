@@ -1,3 +1,4 @@
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Exchange;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Worker.Groups;

@@ -1,13 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Clients;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Exchange;
-using ClusterActors.Worker.Groups;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 // The operations that address a connection by its id.
 internal sealed partial class GroupService

@@ -2,16 +2,14 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway.Clients;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Exchange;
-using ClusterActors.Worker.Groups;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>
 /// The handler's access to the <see cref="GroupsActor"/>. Limits the memory of messages in flight. Thread-safe.

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Worker.Groups;

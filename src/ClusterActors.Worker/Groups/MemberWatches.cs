@@ -1,7 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
 using Akka.Actor;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Messages;
 

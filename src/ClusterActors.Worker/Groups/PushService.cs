@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Akka.Event;
-using ClusterActors.Actors.Groups;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;

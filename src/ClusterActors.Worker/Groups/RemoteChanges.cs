@@ -1,5 +1,5 @@
 using System.Text;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Exchange;
 

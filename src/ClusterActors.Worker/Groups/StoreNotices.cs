@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Groups;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Worker.Groups;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.Actors.Groups;
+namespace ClusterActors.Worker.Groups;
 
 /// <summary>The connections that have joined and left a group.</summary>
 internal sealed record MemberChange(IReadOnlyList<GroupMember> Joined, IReadOnlyList<GroupMember> Left);

@@ -1,21 +1,18 @@
 using Akka.Event;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Gateway.Clients;
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core.Telemetry;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Frames;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Transport.Connections;
-using ClusterActors.Worker;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Commands;
 using ClusterActors.Worker.Exchange;
 using ClusterActors.Worker.Groups;
 
-namespace ClusterActors.Actors.Hosting;
+namespace ClusterActors.Worker.Hosting;
 
 /// <summary>Implements the worker's API for handlers.</summary>
 internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order) : IBusinessHost, ILocalGroups

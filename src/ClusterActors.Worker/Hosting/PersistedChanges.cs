@@ -1,6 +1,6 @@
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Worker;
 using ClusterActors.Worker.Commands;
 

@@ -1,11 +1,10 @@
 using Akka.Actor;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Clients;
+using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Worker.Hosting;
 

@@ -1,11 +1,6 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Telemetry;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Gateway;
 using ClusterActors.Worker.Exchange;
 using ClusterActors.Worker.Threads;

@@ -1,5 +1,3 @@
-using ClusterActors.Actors.Metrics;
-
 namespace ClusterActors.Worker.Metrics;
 
 /// <summary>Locates this process in the cgroup tree (cgroups(7), /proc/pid/cgroup).</summary>

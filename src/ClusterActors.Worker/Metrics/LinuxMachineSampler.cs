@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
-using ClusterActors.Actors.Metrics;
 
 namespace ClusterActors.Worker.Metrics;
 

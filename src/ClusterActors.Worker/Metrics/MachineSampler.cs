@@ -1,10 +1,7 @@
-using ClusterActors.Worker.Metrics;
-
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>Creates the <see cref="IMachineSampler"/> for the current platform.</summary>
-[EditorBrowsable(Never)]
-public static class MachineSampler
+internal static class MachineSampler
 {
     /// <summary>Creates a sampler and reads the CPU counters once, so that the first sample has CPU figures.</summary>
     /// <param name="time">The clock.</param>
@@ -18,8 +15,7 @@ public static class MachineSampler
 }
 
 /// <summary>Measures CPU and memory usage. Not thread-safe: an instance belongs to one actor.</summary>
-[EditorBrowsable(Never)]
-public interface IMachineSampler
+internal interface IMachineSampler
 {
     /// <summary>Describes what the figures are relative to: the machine or a container's limits.</summary>
     string Limits { get; }
@@ -35,8 +31,7 @@ public interface IMachineSampler
 }
 
 /// <summary>The resource usage of the machine and this process. A container's limit replaces the machine's capacity.</summary>
-[EditorBrowsable(Never)]
-public sealed record MachineSample
+internal sealed record MachineSample
 {
     /// <summary>
     /// The machine's CPU usage since the previous sample in percent of all cores, 0-100 with two decimals. With a cgroup

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Core;
 using ClusterActors.Manager.Leadership;
 

@@ -1,18 +1,16 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
-using ClusterActors.Actors.Worker.Commands;
 using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.Worker.Metrics;
+using ClusterActors.Worker.Commands;
 
-namespace ClusterActors.Actors.Metrics;
+namespace ClusterActors.Worker.Metrics;
 
 /// <summary>
 /// Sends this worker's report to every manager: once per interval, and immediately after a manager connects or the worker
@@ -175,8 +173,7 @@ internal static class ReportStatistics
 /// <param name="Node">Node id of this server.</param>
 /// <param name="Role">1 worker, 3 both.</param>
 /// <param name="Interval">Time between reports. <c>report.interval</c>.</param>
-[EditorBrowsable(Never)]
-public sealed record ReporterSettings(string Node, int Role, TimeSpan Interval)
+internal sealed record ReporterSettings(string Node, int Role, TimeSpan Interval)
 {
     /// <summary>Maps client ports to their public URLs. The result is empty if the host and port are sufficient.</summary>
     public Func<IReadOnlyList<int>, IReadOnlyList<string>> UrlsOf { get; init; } = static _ => [];

@@ -3,7 +3,6 @@ using System.Collections.Immutable;
 using System.Globalization;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;

@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Tests.Gateway.Tokens;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Configuration;

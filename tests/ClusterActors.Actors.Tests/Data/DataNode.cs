@@ -1,6 +1,6 @@
 using System.Text;
-using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Backup.Handler;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;

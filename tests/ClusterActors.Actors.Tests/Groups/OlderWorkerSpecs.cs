@@ -1,8 +1,9 @@
 using System.Text;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Push;
+using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.Actors.Tests.Groups;
 

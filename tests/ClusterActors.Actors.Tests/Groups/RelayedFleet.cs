@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Groups;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.Actors.Tests.Groups;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;

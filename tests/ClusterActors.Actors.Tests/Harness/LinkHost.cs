@@ -1,14 +1,13 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Membership;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Links;
 using ClusterActors.Manager.Tests.Harness;
+using ClusterActors.Membership;
 using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Hosting;

@@ -8,6 +8,7 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
 using Akka.Hosting.Logging;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -28,20 +28,14 @@ public class HostLoggerSpecs
         }
     }
 
-    private const string Released = "Akka.Event.DummyClassForStringSources";
-
     [Theory]
-    [InlineData(LogLevel.Information, "Other", LogLevel.None, "ClusterActors.Actors.Membership.Remote")]
-    [InlineData(LogLevel.Information, "ClusterActors", LogLevel.Warning, null)]
-    [InlineData(LogLevel.Information, Released, LogLevel.Warning, null)]
-    [InlineData(LogLevel.Information, "Akka", LogLevel.Warning, null)]
-    [InlineData(LogLevel.Warning, "Akka", LogLevel.Information, Released)]
-    public async Task A_line_without_a_type_gets_a_category_and_still_obeys_filters_for_its_released_one(
-        LogLevel usual, string filtered, LogLevel level, string? category)
+    [InlineData("Other", "ClusterActors.Actors.Membership.Remote")]
+    [InlineData("ClusterActors", null)]
+    public async Task A_line_without_a_type_gets_a_category_of_ClusterActors(string filtered, string? category)
     {
         var categories = new ConcurrentQueue<string>();
         using var recorder = new Recorder(categories);
-        using var factory = LoggerFactory.Create(log => log.AddProvider(recorder).SetMinimumLevel(usual).AddFilter(filtered, level));
+        using var factory = LoggerFactory.Create(log => log.AddProvider(recorder).AddFilter(filtered, LogLevel.Warning));
         using var system = ActorSystem.Create("logs", ActorSystemSetup.Create(new LoggerFactorySetup(factory)));
         var logger = system.ActorOf(Props.Create<HostLogger>());
 

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;

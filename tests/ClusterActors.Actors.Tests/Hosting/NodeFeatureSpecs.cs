@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway.Links;

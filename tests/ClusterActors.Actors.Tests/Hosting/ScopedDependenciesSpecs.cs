@@ -1,6 +1,5 @@
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Hosting;

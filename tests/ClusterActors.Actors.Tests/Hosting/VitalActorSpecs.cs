@@ -1,5 +1,4 @@
 using Akka.Actor;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Core.Hosting;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Manager.Leadership;
 
 namespace ClusterActors.Actors.Tests.Leadership;

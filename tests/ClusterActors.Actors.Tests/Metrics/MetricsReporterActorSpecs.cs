@@ -1,13 +1,13 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Metrics;
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Stores;
 using ClusterActors.TestHarness;
+using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Actors.Tests.Metrics;
 

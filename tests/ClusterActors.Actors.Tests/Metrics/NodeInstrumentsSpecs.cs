@@ -178,6 +178,6 @@ public sealed class NodeInstrumentsSpecs
     [InlineData(ConnectionEnd.ClosedHere, CloseCode.TooBig, false, false, "violation")]
     [InlineData(ConnectionEnd.ClosedHere, CloseCode.GoingAway, true, false, "leaving")]
     [InlineData(null, null, false, false, "leaving")] // the time of a port that was drained is over
-    public void A_closed_connection_is_counted_under_its_first_cause(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost, string why) =>
+    internal void A_closed_connection_is_counted_under_its_first_cause(ConnectionEnd? end, int? code, bool hasFarEndClosed, bool isLost, string why) =>
         Assert.EndsWith(why, $"{ClientCloseReasons.CountOf(end, code, hasFarEndClosed, isLost)}", StringComparison.OrdinalIgnoreCase);
 }

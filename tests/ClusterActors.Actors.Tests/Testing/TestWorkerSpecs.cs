@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Hosting;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Testing;

@@ -1,5 +1,6 @@
-using ClusterActors.Actors.Data;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Backup.Handler;
 using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.Actors.Tests.Worker;

@@ -1,6 +1,6 @@
 namespace ClusterActors.Architecture.Tests.Rules;
 
-/// <summary>A file has the namespace of its project and folder, unless compiled programs or their settings name one of its types.</summary>
+/// <summary>A file has the namespace of its project and folder, unless it has a public type.</summary>
 internal static class NamespaceRule
 {
     /// <param name="files">The files to check.</param>

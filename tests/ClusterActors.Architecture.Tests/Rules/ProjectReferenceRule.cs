@@ -13,7 +13,7 @@ internal static class ProjectReferenceRule
     {
         ["ClusterActors.Protocol"] = [],
         ["ClusterActors.Analyzers"] = [],
-        ["ClusterActors.Store"] = [],
+        ["ClusterActors.Store"] = Names("Protocol"),
         ["ClusterActors.Transport"] = [],
         ["ClusterActors.Client"] = Names("Protocol"),
         ["ClusterActors.Abstractions"] = Names("Protocol"),

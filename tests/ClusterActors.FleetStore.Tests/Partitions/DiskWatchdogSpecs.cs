@@ -1,10 +1,10 @@
 using Akka.Actor;
-using ClusterActors.Actors.Backup;
 using ClusterActors.Core.Worker;
 using ClusterActors.Manager.Tests.Registry;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Stores;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Partitions;

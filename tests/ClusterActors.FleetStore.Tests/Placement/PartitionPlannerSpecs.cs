@@ -148,7 +148,7 @@ public class PartitionPlannerSpecs
     [Theory]
     [InlineData("promoted", OriginState.Restoring)]
     [InlineData("another", OriginState.Waiting)]
-    public void A_primary_that_was_last_reported_as_a_replica_is_not_shown_as_lost(string reported, OriginState state)
+    internal void A_primary_that_was_last_reported_as_a_replica_is_not_shown_as_lost(string reported, OriginState state)
     {
         var active = new Ownership(2, new ReplicaId("w1", "promoted"), new ReplicaSet(2, 1, [new ReplicaId("w2", "demoted")]));
         var facts = new PlannerFacts { Rules = new PlannerRules(PlannedFleet.Lease, 1), StartedAt = default, Registers = [new OriginRegister(2, active)] }

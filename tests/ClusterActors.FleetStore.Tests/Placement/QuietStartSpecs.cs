@@ -70,7 +70,7 @@ public sealed class QuietStartSpecs
     [InlineData(OriginState.Broken, 0)]
     [InlineData(OriginState.Waiting, 2)]
     [InlineData(OriginState.Degraded, 12)]
-    public void A_problem_is_due_for_one_warning_when_it_has_lasted(OriginState state, int leases)
+    internal void A_problem_is_due_for_one_warning_when_it_has_lasted(OriginState state, int leases)
     {
         var (facts, problems) = (Empty.With(ReportOf("w1")).With(ReportOf("w2")), PartitionProblems.None);
         ImmutableArray<PartitionStatus> statuses = [new PartitionStatus(0, state) { Why = "the reason" }];

@@ -1,9 +1,9 @@
 using System.Buffers;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;

@@ -1,10 +1,10 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.FleetStore.Routing;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;

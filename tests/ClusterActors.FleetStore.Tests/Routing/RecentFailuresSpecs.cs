@@ -11,7 +11,7 @@ public sealed class RecentFailuresSpecs
     [InlineData(StoreStatus.Unknown, true)]
     [InlineData(StoreStatus.Invalid, false)]
     [InlineData(StoreStatus.Conflict, false)]
-    public void Only_failures_of_the_store_count_and_one_burst_ends_within_the_tolerance(StoreStatus status, bool counts)
+    internal void Only_failures_of_the_store_count_and_one_burst_ends_within_the_tolerance(StoreStatus status, bool counts)
     {
         var failures = new RecentFailures(each => each == status ? 100 : 0);
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.FleetStore.Links;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;

@@ -10,7 +10,7 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
     protected VotingFleet Cluster { get; } = fleet;
 
     /// <summary>Who held authority at the beginning.</summary>
-    protected FleetMember Holder { get; private set; } = null!;
+    private protected FleetMember Holder { get; private set; } = null!;
 
     /// <summary>At which epoch.</summary>
     protected long Epoch { get; private set; }
@@ -33,7 +33,7 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
 
     /// <summary>Has an operator hand authority over; returns when the new holder may act.</summary>
     /// <remarks>On a busy machine, another voter may be quicker, or a lease or the election may time out. The order is then given again.</remarks>
-    protected async Task<AuthorityOutcome> HandOverAsync(FleetMember target)
+    private protected async Task<AuthorityOutcome> HandOverAsync(FleetMember target)
     {
         AuthorityOutcome? outcome = null;
         var refusal = "";
@@ -56,7 +56,7 @@ public abstract class AuthoritySpecs(VotingFleet fleet) : IAsyncLifetime
     }
 
     /// <summary>Gives the order once, to one of these managers.</summary>
-    protected static async Task<AuthorityOutcome> HandOverAsync(FleetMember target, IReadOnlyList<ServerAddress> managers)
+    private protected static async Task<AuthorityOutcome> HandOverAsync(FleetMember target, IReadOnlyList<ServerAddress> managers)
     {
         await using var operators = new ManagerClient(managers);
         return await operators.HandOverAsync(target.Node, "spec");

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.FleetTests.Authority;
@@ -26,9 +26,9 @@ public class VotingFleet : ProcessFleet
     }
 
     /// <summary>The managers that do not vote.</summary>
-    public IReadOnlyList<FleetMember> Others { get; }
+    internal IReadOnlyList<FleetMember> Others { get; }
 
-    public IReadOnlyList<FleetMember> Workers { get; }
+    internal IReadOnlyList<FleetMember> Workers { get; }
 
     /// <summary>Clients of all kinds, at work until they are disposed of.</summary>
     public FleetLoad Load(bool isPatient = false) => new(this, isPatient);
@@ -46,7 +46,7 @@ public class VotingFleet : ProcessFleet
     }
 
     /// <summary>One of the managers that vote, and is not this one.</summary>
-    public FleetMember AnotherThan(FleetMember member) => Voters.First(voter => voter != member && voter.IsAwake);
+    internal FleetMember AnotherThan(FleetMember member) => Voters.First(voter => voter != member && voter.IsAwake);
 
     // Workers report to the managers that are configured, and to others only when they take over.
     private bool IsWhole(ViewReply view, bool workers) => view.Holder is not null

@@ -33,10 +33,10 @@ public sealed class DataFleet : VotingFleet
             : [];
     }
 
-    public FleetMember Manager => Voters[0];
+    internal FleetMember Manager => Voters[0];
 
     /// <summary>The worker whose data is looked at.</summary>
-    public FleetMember Owner => Workers[0];
+    internal FleetMember Owner => Workers[0];
 
     public History History { get; } = new();
 
@@ -89,7 +89,7 @@ public sealed class DataFleet : VotingFleet
     }
 
     /// <summary>What the manager hears of the data of a worker from one that tells of it.</summary>
-    public async Task<OriginView?> ViewAsync(FleetMember teller, FleetMember origin) => (await Fleet.ViewAsync(Manager.Address))?.Nodes
+    internal async Task<OriginView?> ViewAsync(FleetMember teller, FleetMember origin) => (await Fleet.ViewAsync(Manager.Address))?.Nodes
         .SingleOrDefault(node => node.Node == teller.Node)?.Report.Origins
         .SingleOrDefault(view => view.Origin == origin.Node);
 
@@ -116,7 +116,7 @@ public sealed class DataFleet : VotingFleet
     }
 
     /// <summary>Waits until the local store of a worker meets a condition.</summary>
-    public async Task<StoreView> ShowsAsync(FleetMember origin, Func<StoreView, bool> condition, string expectation) =>
+    internal async Task<StoreView> ShowsAsync(FleetMember origin, Func<StoreView, bool> condition, string expectation) =>
         (await ShowsAsync(data => data.LocalStores.Any(store => store.Name == origin.Node && condition(store)), expectation))
         .LocalStores.Single(store => store.Name == origin.Node);
 
@@ -159,7 +159,7 @@ public sealed class DataFleet : VotingFleet
     }
 
     /// <summary>Checks that a worker serves every acknowledged write to the store of the first worker.</summary>
-    public Task ReadBackAtAsync(FleetMember primary) => Readback.AssertAsync(
+    internal Task ReadBackAtAsync(FleetMember primary) => Readback.AssertAsync(
         new DataPlace(primary.Address.Host, primary.BusinessPort, Owner.Node), History, $"at-{primary.Node}", Context());
 
     private async Task EndAsync(Loss loss)

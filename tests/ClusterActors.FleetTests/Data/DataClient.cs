@@ -94,30 +94,30 @@ public sealed class DataClient : IAsyncDisposable
     }
 
     /// <summary>Writes an entry, in a binary message.</summary>
-    public Task<DataReply> PutAsync(string key, ReadOnlyMemory<byte> value, EntryCondition condition = default, int expires = 0) =>
+    internal Task<DataReply> PutAsync(string key, ReadOnlyMemory<byte> value, EntryCondition condition = default, int expires = 0) =>
         AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin));
 
     /// <summary>Writes an entry whose value is text.</summary>
-    public Task<DataReply> PutAsync(string key, string value, EntryCondition condition = default, int expires = 0) =>
+    internal Task<DataReply> PutAsync(string key, string value, EntryCondition condition = default, int expires = 0) =>
         PutAsync(key, Encoding.UTF8.GetBytes(value), condition, expires);
 
     /// <summary>Reads an entry.</summary>
-    public Task<DataReply> GetAsync(string key) => AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin));
+    internal Task<DataReply> GetAsync(string key) => AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin));
 
     /// <summary>Removes an entry.</summary>
-    public Task<DataReply> RemoveAsync(string key, EntryCondition condition = default) =>
+    internal Task<DataReply> RemoveAsync(string key, EntryCondition condition = default) =>
         AskAsync((writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin));
 
     /// <summary>Lists keys.</summary>
-    public Task<DataReply> ListAsync(string prefix, string after, int limit) =>
+    internal Task<DataReply> ListAsync(string prefix, string after, int limit) =>
         AskAsync((writer, seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, limit, _origin));
 
     /// <summary>Watches every key that begins so.</summary>
-    public Task<DataReply> WatchAsync(string prefix) => AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, prefix, isPrefix: true, _origin));
+    internal Task<DataReply> WatchAsync(string prefix) => AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, prefix, isPrefix: true, _origin));
 
     /// <summary>Sends a request as a text message.</summary>
     /// <param name="parameters">All of it but <c>seq</c>.</param>
-    public Task<DataReply> AskTextAsync(string parameters)
+    internal Task<DataReply> AskTextAsync(string parameters)
     {
         var seq = NextSeq();
         return PostAsync(new Request(true, Encoding.UTF8.GetBytes($"{parameters}&seq={seq}"), seq));
@@ -127,7 +127,7 @@ public sealed class DataClient : IAsyncDisposable
     public async Task<string> GetTextAsync(string key) => TextOf(await GetAsync(key));
 
     /// <summary>The value of an answer as text; the code of one that is none.</summary>
-    public static string TextOf(DataReply reply)
+    internal static string TextOf(DataReply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
         return reply.IsOk ? Encoding.UTF8.GetString(reply.Value.Span) : reply.Code ?? "";

@@ -7,7 +7,7 @@ namespace ClusterActors.FleetTests.Data;
 /// <param name="Operation">Put, get, remove; watch for a push.</param>
 /// <param name="Key">Of which entry.</param>
 /// <param name="Sent">When it was asked, by the clock of the history.</param>
-public sealed record Deed(string Client, DataOperation Operation, string Key, long Sent)
+internal sealed record Deed(string Client, DataOperation Operation, string Key, long Sent)
 {
     /// <summary>During which run of the server; whatever was asked for in one run is done in it or never.</summary>
     public int Run { get; init; }

@@ -17,7 +17,7 @@ public sealed class History
 
     private History(IEnumerable<Deed> deeds, long clock, int run) => (_deeds, _clock, _run) = (new(deeds), clock, run);
 
-    public IReadOnlyCollection<Deed> Deeds => _deeds;
+    internal IReadOnlyCollection<Deed> Deeds => _deeds;
 
     /// <summary>A moment that no other has.</summary>
     public long Now() => Interlocked.Increment(ref _clock);
@@ -29,17 +29,17 @@ public sealed class History
     public History Copy() => new(_deeds, _clock, _run);
 
     /// <summary>A request that is about to be sent.</summary>
-    public Deed Begin(string client, DataOperation operation, string key) => new(client, operation, key, Now()) { Run = Volatile.Read(ref _run) };
+    internal Deed Begin(string client, DataOperation operation, string key) => new(client, operation, key, Now()) { Run = Volatile.Read(ref _run) };
 
     /// <summary>Keeps what became of a request.</summary>
-    public Deed Add(Deed deed)
+    internal Deed Add(Deed deed)
     {
         _deeds.Enqueue(deed);
         return deed;
     }
 
     /// <summary>Keeps a request that was answered.</summary>
-    public Deed Add(Deed deed, DataReply reply)
+    internal Deed Add(Deed deed, DataReply reply)
     {
         ArgumentNullException.ThrowIfNull(deed);
         ArgumentNullException.ThrowIfNull(reply);

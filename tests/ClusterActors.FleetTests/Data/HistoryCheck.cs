@@ -5,7 +5,7 @@ public static class HistoryCheck
 {
     /// <summary>Looks at a whole history.</summary>
     /// <returns>What is wrong, in words.</returns>
-    public static IReadOnlyList<string> Run(IReadOnlyCollection<Deed> deeds)
+    internal static IReadOnlyList<string> Run(IReadOnlyCollection<Deed> deeds)
     {
         ArgumentNullException.ThrowIfNull(deeds);
         var faults = new List<string>();

@@ -16,16 +16,16 @@ public sealed class RecordedClient(DataClient client, string name, History histo
     public bool IsOver => client.IsOver;
 
     /// <summary>Writes a value that nobody else writes.</summary>
-    public Task<Deed> PutAsync(string key, int length, EntryCondition condition = default, long? count = null)
+    internal Task<Deed> PutAsync(string key, int length, EntryCondition condition = default, long? count = null)
     {
         var label = LabelledValue.Label(Name, Interlocked.Increment(ref _labels), length, count);
         var deed = history.Begin(Name, DataOperation.Put, key) with { Writes = label, Condition = condition };
         return RecordAsync(deed, client.PutAsync(key, LabelledValue.Of(label), condition));
     }
 
-    public Task<Deed> GetAsync(string key) => RecordAsync(history.Begin(Name, DataOperation.Get, key), client.GetAsync(key));
+    internal Task<Deed> GetAsync(string key) => RecordAsync(history.Begin(Name, DataOperation.Get, key), client.GetAsync(key));
 
-    public Task<Deed> RemoveAsync(string key, EntryCondition condition = default) =>
+    internal Task<Deed> RemoveAsync(string key, EntryCondition condition = default) =>
         RecordAsync(history.Begin(Name, DataOperation.Remove, key) with { Condition = condition }, client.RemoveAsync(key, condition));
 
     private async Task<Deed> RecordAsync(Deed deed, Task<DataReply> answer)

@@ -9,7 +9,7 @@ namespace ClusterActors.FleetTests.Harness;
 public static class Fleet
 {
     /// <summary>The state of each server that a manager knows, <c>null</c> while it does not answer.</summary>
-    public static async Task<ViewReply?> ViewAsync(ServerAddress manager)
+    internal static async Task<ViewReply?> ViewAsync(ServerAddress manager)
     {
         try
         {
@@ -23,7 +23,7 @@ public static class Fleet
     }
 
     /// <summary>Waits until a manager sees a server in this state.</summary>
-    public static async Task<ServerView> SeesAsync(ServerAddress manager, string node, ServerState state)
+    internal static async Task<ServerView> SeesAsync(ServerAddress manager, string node, ServerState state)
     {
         ServerView? seen = null;
         await Eventually.HoldsAsync(

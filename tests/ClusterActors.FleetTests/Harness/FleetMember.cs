@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.FleetTests.Harness;
 
@@ -10,7 +10,7 @@ namespace ClusterActors.FleetTests.Harness;
 /// <param name="host">The address others are told.</param>
 /// <param name="folder">Holds the folders of all.</param>
 /// <param name="settings">Returns the settings of the fleet, at each start.</param>
-public sealed class FleetMember(string node, NodeRole role, string host, string folder, Func<IEnumerable<string>> settings) : IAsyncDisposable
+internal sealed class FleetMember(string node, NodeRole role, string host, string folder, Func<IEnumerable<string>> settings) : IAsyncDisposable
 {
     private readonly List<NodeProcess> _ended = [];
     private NodeProcess? _process;
@@ -18,7 +18,7 @@ public sealed class FleetMember(string node, NodeRole role, string host, string 
 
     public string Node { get; } = node;
 
-    public NodeRole Role => role;
+    internal NodeRole Role => role;
 
     /// <summary>Settings of its next starts, which override those of the fleet.</summary>
     public IList<string> Settings { get; } = [];

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Inventory;
 
 namespace ClusterActors.FleetTests.Harness;
@@ -26,23 +26,23 @@ public abstract class ProcessFleet : IAsyncDisposable
     /// <summary>The settings of all nodes that start from now on. A later one overrides an earlier one.</summary>
     public IList<string> Settings { get; }
 
-    public IReadOnlyList<FleetMember> Members => _members;
+    internal IReadOnlyList<FleetMember> Members => _members;
 
     /// <summary>The managers that vote.</summary>
-    public IReadOnlyList<FleetMember> Voters => _voters;
+    internal IReadOnlyList<FleetMember> Voters => _voters;
 
-    public IEnumerable<FleetMember> Managers => _members.Where(member => member.Role != NodeRole.Worker);
+    internal IEnumerable<FleetMember> Managers => _members.Where(member => member.Role != NodeRole.Worker);
 
     /// <summary>The addresses of all managers.</summary>
     public IReadOnlyList<ServerAddress> Addresses => [.. Managers.Select(manager => manager.Address)];
 
-    public FleetMember this[int index] => _members[index];
+    internal FleetMember this[int index] => _members[index];
 
-    public FleetMember this[string node] => _members.Single(member => member.Node == node);
+    internal FleetMember this[string node] => _members.Single(member => member.Node == node);
 
-    public static Task StartAsync(params IEnumerable<FleetMember> nodes) => Task.WhenAll(nodes.Select(node => node.StartAsync()));
+    internal static Task StartAsync(params IEnumerable<FleetMember> nodes) => Task.WhenAll(nodes.Select(node => node.StartAsync()));
 
-    public static Task KillAsync(params IEnumerable<FleetMember> nodes) => Task.WhenAll(nodes.Select(node => node.KillAsync()));
+    internal static Task KillAsync(params IEnumerable<FleetMember> nodes) => Task.WhenAll(nodes.Select(node => node.KillAsync()));
 
     /// <summary>The end of each node's log, for the message of a failure.</summary>
     public virtual string Context() =>
@@ -51,7 +51,7 @@ public abstract class ProcessFleet : IAsyncDisposable
     /// <summary>Waits until a node reports that it is the leader.</summary>
     /// <param name="newerThan">At a later epoch than this.</param>
     /// <param name="otherThan">A node that does not count.</param>
-    public async Task<(FleetMember Member, long Epoch)> HolderAsync(long newerThan = 0, FleetMember? otherThan = null)
+    internal async Task<(FleetMember Member, long Epoch)> HolderAsync(long newerThan = 0, FleetMember? otherThan = null)
     {
         (FleetMember Member, long Epoch)? holder = null;
         await Eventually.HoldsAsync(
@@ -70,7 +70,7 @@ public abstract class ProcessFleet : IAsyncDisposable
     }
 
     /// <summary>Waits until the leader's view of the stores meets a condition.</summary>
-    public virtual async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
+    internal virtual async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
     {
         DataView? data = null;
         await using var client = new ManagerClient(Addresses);
@@ -91,7 +91,7 @@ public abstract class ProcessFleet : IAsyncDisposable
     }
 
     /// <summary>Waits until the newest run of a node logs a text, and repeats an action until then.</summary>
-    public Task LogsAsync(FleetMember node, string text, Action? meanwhile = null) => Eventually.HoldsAsync(
+    internal Task LogsAsync(FleetMember node, string text, Action? meanwhile = null) => Eventually.HoldsAsync(
         () =>
         {
             meanwhile?.Invoke();
@@ -100,7 +100,7 @@ public abstract class ProcessFleet : IAsyncDisposable
         () => $"{node.Node} logs '{text}'\n{Context()}");
 
     /// <summary>Drops all packets between a node and the other nodes. Its clients still reach it.</summary>
-    public Task IsolateAsync(FleetMember node) => _network!.IsolateAsync(_members.IndexOf(node));
+    internal Task IsolateAsync(FleetMember node) => _network!.IsolateAsync(_members.IndexOf(node));
 
     public virtual async ValueTask DisposeAsync()
     {
@@ -111,15 +111,15 @@ public abstract class ProcessFleet : IAsyncDisposable
     }
 
     /// <summary>The role that the first letter of a name stands for: m manager, w worker, and otherwise both.</summary>
-    protected static NodeRole RoleOf(string node) => node[0] switch { 'm' => NodeRole.Manager, 'w' => NodeRole.Worker, _ => NodeRole.Both };
+    private protected static NodeRole RoleOf(string node) => node[0] switch { 'm' => NodeRole.Manager, 'w' => NodeRole.Worker, _ => NodeRole.Both };
 
-    protected static string Quoted(IEnumerable<FleetMember> members) => string.Join(',', members.Select(member => $"\"{member.Address}\""));
+    private protected static string Quoted(IEnumerable<FleetMember> members) => string.Join(',', members.Select(member => $"\"{member.Address}\""));
 
     /// <summary>Adds a node without starting it. Add all voters before you start the first node.</summary>
     /// <param name="node">Its name.</param>
     /// <param name="role">Its role.</param>
     /// <param name="votes">Whether it is a voter, if it is a manager.</param>
-    protected FleetMember AddMember(string node, NodeRole role, bool votes = true)
+    private protected FleetMember AddMember(string node, NodeRole role, bool votes = true)
     {
         var member = new FleetMember(node, role, _network?.Hosts[_members.Count] ?? "127.0.0.1", _folder.Path, () => [.. VoterSetting(), .. Settings])
         {

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.FleetTests.Rooms;
 using ClusterActors.LifeApp;
 using ClusterActors.Protocol.Access;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.LifeApp;
 
 namespace ClusterActors.FleetTests.Life;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.FleetTests.Life;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.LifeApp;
 using Xunit.Abstractions;
 

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.LifeApp;
 using Xunit.Abstractions;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.TestRooms;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Certificates;
+using ClusterActors.Core.Configuration;
 
 namespace ClusterActors.Gateway.Tests.Certificates;
 

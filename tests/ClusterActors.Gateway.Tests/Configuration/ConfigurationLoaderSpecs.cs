@@ -1,6 +1,6 @@
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;

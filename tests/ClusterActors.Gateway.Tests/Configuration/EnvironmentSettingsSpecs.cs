@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.Configuration;
 

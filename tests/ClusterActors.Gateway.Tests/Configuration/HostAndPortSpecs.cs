@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using FsCheck.Xunit;
 
 namespace ClusterActors.Gateway.Tests.Configuration;

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Data;
 using ClusterActors.TestHarness;
 

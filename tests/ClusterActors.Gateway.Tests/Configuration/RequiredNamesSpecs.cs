@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
@@ -32,7 +32,7 @@ public class RequiredNamesSpecs
         [InlineData("1", NodeRole.Worker, true, false)] // ordinary server: business work only
         [InlineData("2", NodeRole.Manager, false, true)] // managing server: no business work
         [InlineData("3", NodeRole.Both, true, true)] // both duties
-        public void ClustersRole_selects_worker_manager_or_both(string written, NodeRole role, bool worker, bool manager)
+        internal void ClustersRole_selects_worker_manager_or_both(string written, NodeRole role, bool worker, bool manager)
         {
             var settings = Loading.Sets($"clustersRole={written}", "clustersServer=10.0.0.1:9292");
 

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.TestHarness;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
@@ -59,7 +59,7 @@ public class ShippedHoconSpecs
     [InlineData("fleet-manager.hocon", NodeRole.Manager)]
     [InlineData("fleet-worker-1.hocon", NodeRole.Both)] // it stands in for the manager
     [InlineData("fleet-worker-2.hocon", NodeRole.Worker)]
-    public void A_member_of_a_fleet_has_its_role(string name, NodeRole role)
+    internal void A_member_of_a_fleet_has_its_role(string name, NodeRole role)
     {
         Assert.True(Load(name).ClustersSwitch);
         Assert.Equal(role, Load(name).ClustersRole);

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Gateway.Ending;
 using ClusterActors.Protocol.Frames;
 

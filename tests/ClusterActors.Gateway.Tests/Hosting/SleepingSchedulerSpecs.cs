@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Core.Hosting;
 using ClusterActors.TestHarness;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 
 namespace ClusterActors.Gateway.Tests.Logs;
 

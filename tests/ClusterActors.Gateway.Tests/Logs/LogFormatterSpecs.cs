@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.ExceptionServices;
 using Akka.Event;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 
 namespace ClusterActors.Gateway.Tests.Logs;
 

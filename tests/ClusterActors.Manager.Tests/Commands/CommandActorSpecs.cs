@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Tests.Registry;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
 namespace ClusterActors.Manager.Tests.Commands;
@@ -13,7 +13,7 @@ public class CommandActorSpecs
 {
     public abstract class CommandKit : ManagerActorKit
     {
-        protected static readonly LinkId Link = new(1);
+        private protected static readonly LinkId Link = new(1);
 
         protected async Task<TestProbe> WorkerAsync()
         {
@@ -23,7 +23,7 @@ public class CommandActorSpecs
             return link;
         }
 
-        protected void Order(ServerCommand command, string? seq = "t_1") =>
+        private protected void Order(ServerCommand command, string? seq = "t_1") =>
             Manager.Tell(new Command(new CommandRequest(command) { Node = "w-1", Seq = seq, By = "alice@ops-1" }, "10.0.0.7"), TestActor);
     }
 

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Registry;

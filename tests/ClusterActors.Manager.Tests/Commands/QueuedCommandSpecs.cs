@@ -1,5 +1,5 @@
 using System.Text;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Tests.Registry;
 using ClusterActors.Protocol.Messages;
@@ -185,7 +185,7 @@ public class QueuedCommandSpecs
 
         public To_an_existing_CshBBrain_server() => _manager.Report(1, new ServerReport { Port = 7074 }, PeerKind.CshBBrain);
 
-        public static TheoryData<ServerCommand, string> Refused => new()
+        public static IEnumerable<object[]> Refused => new TheoryData<ServerCommand, string>
         {
             { new ServerCommand.AddThreads(1), "error storm" },
             { new ServerCommand.RemoveThreads(1), "does not execute it" },
@@ -199,7 +199,7 @@ public class QueuedCommandSpecs
 
         [Theory]
         [MemberData(nameof(Refused))]
-        public void An_unsupported_command_is_refused_with_the_reason(ServerCommand command, string reason)
+        internal void An_unsupported_command_is_refused_with_the_reason(ServerCommand command, string reason)
         {
             _manager.Order(Java, command);
 

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 
 namespace ClusterActors.Manager.Tests.Harness;

@@ -1,5 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Hosting;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;

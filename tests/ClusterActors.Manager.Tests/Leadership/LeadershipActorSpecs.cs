@@ -1,8 +1,8 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Links;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;
 

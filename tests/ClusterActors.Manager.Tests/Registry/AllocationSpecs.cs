@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
@@ -259,7 +259,7 @@ public class AllocationSpecs
 
             var answer = manager.Ask(new string('k', length));
 
-            Assert.Equal(refused ? "bad-request" : null, (answer as ClusterActors.Actors.Manager.ManagerQueries.AllocationRefused)?.Code);
+            Assert.Equal(refused ? "bad-request" : null, (answer as ClusterActors.Manager.Registry.ManagerQueries.AllocationRefused)?.Code);
             Assert.Equal(refused ? 0 : 1, manager.Entry("a").Leases.Count);
         }
     }
@@ -275,7 +275,7 @@ public class AllocationSpecs
 
             var granted = Enumerable.Range(0, 1000)
                 .Select(_ => manager.Ask())
-                .OfType<ClusterActors.Actors.Manager.ManagerQueries.AllocationGranted>()
+                .OfType<ClusterActors.Manager.Registry.ManagerQueries.AllocationGranted>()
                 .ToArray();
 
             Assert.Equal(500, granted.Length);

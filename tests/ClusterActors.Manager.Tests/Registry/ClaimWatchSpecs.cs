@@ -1,5 +1,4 @@
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;

@@ -1,5 +1,5 @@
 using ClusterActors.Manager.Registry;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
 namespace ClusterActors.Manager.Tests.Registry;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Leadership;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Manager;
+using ClusterActors.Manager.Registry;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
 namespace ClusterActors.Manager.Tests.Registry;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;

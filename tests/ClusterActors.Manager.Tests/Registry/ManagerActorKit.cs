@@ -1,16 +1,15 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
-using static ClusterActors.Actors.Manager.ManagerEvents;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Tests.Registry;
 
@@ -42,16 +41,16 @@ public abstract class ManagerActorKit : ActorKit
         ((TestScheduler)Sys.Scheduler).Advance(time);
     }
 
-    protected static ServerReported Reported(long link, ServerReport report) =>
+    private protected static ServerReported Reported(long link, ServerReport report) =>
         new(new LinkedServer(new LinkId(link), PeerKind.ClusterActors, "10.0.0.1", 9292), report);
 
-    protected async Task Report(long link, ServerReport report)
+    private protected async Task Report(long link, ServerReport report)
     {
         Manager.Tell(Reported(link, report), TestActor);
         await ExpectMsgAsync(new ReportTaken(new LinkId(link)));
     }
 
-    protected async Task<FleetView> View()
+    private protected async Task<FleetView> View()
     {
         Manager.Tell(new ViewFleet(), TestActor);
         return await ExpectMsgAsync<FleetView>();

@@ -1,14 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
-using static ClusterActors.Actors.Manager.ManagerEvents;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
 namespace ClusterActors.Manager.Tests.Registry;

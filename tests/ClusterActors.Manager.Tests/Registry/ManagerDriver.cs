@@ -1,11 +1,10 @@
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Commands;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
-using static ClusterActors.Actors.Manager.ManagerQueries;
+using static ClusterActors.Manager.Registry.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerQueries;
 
 namespace ClusterActors.Manager.Tests.Registry;
 

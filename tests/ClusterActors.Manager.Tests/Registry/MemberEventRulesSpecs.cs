@@ -1,6 +1,6 @@
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using static ClusterActors.Actors.Manager.ManagerEvents;
+using static ClusterActors.Manager.Registry.ManagerEvents;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;
 
 namespace ClusterActors.Manager.Tests.Registry;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Manager.Tests.Registry.ManagerDriver;

@@ -7,11 +7,11 @@ namespace ClusterActors.Membership.Tests.Remote;
 
 public class LoopStreamSpecs
 {
-    public static TheoryData<PollEngine> Engines => [PollEngine.Auto, PollEngine.Sockets];
+    public static IEnumerable<object[]> Engines => new TheoryData<PollEngine> { PollEngine.Auto, PollEngine.Sockets };
 
     [Theory]
     [MemberData(nameof(Engines))]
-    public async Task More_than_the_socket_buffers_hold_arrives_in_order_and_then_ends(PollEngine engine)
+    internal async Task More_than_the_socket_buffers_hold_arrives_in_order_and_then_ends(PollEngine engine)
     {
         using var loop = new RemoteLoop(engine);
         var (sender, receiver) = Connect(loop);
@@ -29,7 +29,7 @@ public class LoopStreamSpecs
 
     [Theory]
     [MemberData(nameof(Engines))]
-    public async Task Stopping_the_loop_fails_pending_and_later_calls(PollEngine engine)
+    internal async Task Stopping_the_loop_fails_pending_and_later_calls(PollEngine engine)
     {
         var loop = new RemoteLoop(engine);
         var (stream, _) = Connect(loop);

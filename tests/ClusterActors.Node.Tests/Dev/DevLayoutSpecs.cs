@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client.Tests;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Node.Dev;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Protocol.Messages;
@@ -79,7 +79,7 @@ public sealed class DevLayoutSpecs
     [InlineData("worker-1", 9101, null, false)]
     [InlineData("worker-1", 0, OriginState.Serving, false)]
     [InlineData("manager", 9090, OriginState.Serving, false)]
-    public void The_fleet_is_ready_when_each_worker_has_reported_its_port_and_its_store(string node, int port, OriginState? store, bool isReady)
+    internal void The_fleet_is_ready_when_each_worker_has_reported_its_port_and_its_store(string node, int port, OriginState? store, bool isReady)
     {
         var layout = DevLayout.Create(new DevOptions(Workers: 1, ["worker.handler=chat"], RandomPorts: true, Verbose: false), "data");
         var report = new ServerReport { Port = port, Origins = store is { } state ? [new OriginView(node, state)] : [] };

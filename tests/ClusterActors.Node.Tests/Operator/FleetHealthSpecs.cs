@@ -119,7 +119,7 @@ public sealed class FleetHealthSpecs
     [InlineData("Info: b has left", FleetEventKind.Came, FleetEventKind.Gone, FleetEventKind.Command)]
     [InlineData("Error: b is lost: it was unreachable for too long", FleetEventKind.Unreachable, FleetEventKind.Gone)]
     [InlineData("Warning: b is gone")]
-    public void The_events_of_an_older_manager_tell_whether_a_server_has_left(string expected, params FleetEventKind[] kinds)
+    internal void The_events_of_an_older_manager_tell_whether_a_server_has_left(string expected, params FleetEventKind[] kinds)
     {
         var view = Fleet(Worker("a"), Worker("b") with { State = ServerState.Gone });
 

@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core;
 using ClusterActors.Node.Run;
 using ClusterActors.TestSupport;
 

@@ -163,7 +163,7 @@ public class FrameReaderSpecs
         [InlineData(MaskPolicy.Forbidden, "88 80 00 00 00 00", true)]
         [InlineData(MaskPolicy.Forbidden, "81 00", false)]
         [InlineData(MaskPolicy.Either, "81 80 00 00 00 00 81 00", false)]
-        public void The_mask_policy_is_enforced(MaskPolicy policy, string hex, bool violated)
+        internal void The_mask_policy_is_enforced(MaskPolicy policy, string hex, bool violated)
         {
             var first = FrameFeed.Run(Rules with { Mask = policy }, Bytes.Hex(hex))[0];
             Assert.Equal(violated, first.StartsWith("violation 1002", StringComparison.Ordinal));

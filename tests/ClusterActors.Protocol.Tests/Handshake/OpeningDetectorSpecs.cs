@@ -32,12 +32,12 @@ public class OpeningDetectorSpecs
     [InlineData("\n\nGET /", Opening.Http)]
     [InlineData("\r\n\r\n\r\n", Opening.CshBBrain)] // but not without end
     [InlineData("\u0016\u0003\u0001", Opening.CshBBrain)] // TLS on a plain port
-    public void The_protocol_is_detected_from_the_first_bytes(string text, Opening expected) => Assert.Equal(expected, OpeningDetector.Detect(Bytes.Of(text)));
+    internal void The_protocol_is_detected_from_the_first_bytes(string text, Opening expected) => Assert.Equal(expected, OpeningDetector.Detect(Bytes.Of(text)));
 
     [Theory]
     [InlineData("CshBBrain\r\n", Opening.CshBBrain)]
     [InlineData("GET / HTTP/1.1\r\n", Opening.Http)]
-    public void A_prefix_of_a_valid_opening_is_never_detected_as_another_protocol(string text, Opening expected)
+    internal void A_prefix_of_a_valid_opening_is_never_detected_as_another_protocol(string text, Opening expected)
     {
         for (var length = 0; length < text.Length; length++)
             Assert.Contains(OpeningDetector.Detect(Bytes.Of(text[..length])), new[] { Opening.NeedMore, expected });

@@ -141,7 +141,7 @@ public class CommandSpecs
             new string([.. any.Where(c => !char.IsControl(c) && !char.IsSurrogate(c)).Take(40)]) is { Length: > 0 } name ? name : null;
     }
 
-    public static TheoryData<ServerCommand, string> Words => new()
+    public static IEnumerable<object[]> Words => new TheoryData<ServerCommand, string>
     {
         { new ServerCommand.AddThreads(2), "add-workers 2" },
         { new ServerCommand.SetLogLevel("backup", PartLogLevel.Configured), "log-level backup configured" },
@@ -167,5 +167,5 @@ public class CommandSpecs
 
     [Theory]
     [MemberData(nameof(Words))]
-    public void Every_command_is_formatted_in_console_syntax(ServerCommand command, string words) => Assert.Equal(words, command.ToWords());
+    internal void Every_command_is_formatted_in_console_syntax(ServerCommand command, string words) => Assert.Equal(words, command.ToWords());
 }

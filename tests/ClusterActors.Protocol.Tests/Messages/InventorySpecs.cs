@@ -8,7 +8,7 @@ namespace ClusterActors.Protocol.Tests.Messages;
 
 public class InventorySpecs
 {
-    public static TheoryData<string, Message> Requests => new()
+    public static IEnumerable<object[]> Requests => new TheoryData<string, Message>
     {
         { "action=75", new InventoryRequest.View() },
         { "action=76&seq=1&by=ann", new InventoryRequest.RecordBackup("ann") { Seq = "1" } },
@@ -21,7 +21,7 @@ public class InventorySpecs
 
     [Theory]
     [MemberData(nameof(Requests))]
-    public void A_request_is_written_and_read(string wire, Message request)
+    internal void A_request_is_written_and_read(string wire, Message request)
     {
         var written = new ArrayBufferWriter<byte>();
         MessageWriter.Write(written, request);

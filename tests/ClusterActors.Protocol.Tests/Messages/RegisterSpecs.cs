@@ -36,11 +36,11 @@ public class RegisterSpecs
         Assert.Contains("at most 4096 bytes", RefusalOf($"action=48&name=a&seq=5&revision=1&value={new string('é', 2049)}"), StringComparison.Ordinal);
     }
 
-    public static TheoryData<RegisterReply> Answers => [new(0, null), new(3, ""), new(3, "v", true), new(0, null, true)];
+    public static IEnumerable<object[]> Answers => new TheoryData<RegisterReply>([new(0, null), new(3, ""), new(3, "v", true), new(0, null, true)]);
 
     [Theory]
     [MemberData(nameof(Answers))]
-    public void A_register_reply_round_trips(RegisterReply answer)
+    internal void A_register_reply_round_trips(RegisterReply answer)
     {
         ArgumentNullException.ThrowIfNull(answer);
         Assert.True(RegisterReply.TryRead(answer.ToReply(), out var read, out var reason), reason);

@@ -235,7 +235,7 @@ public class ReplyContentSpecs
         [InlineData(MemberState.Unreachable, "unreachable")]
         [InlineData(MemberState.Leaving, "leaving")]
         [InlineData(MemberState.None, "none")]
-        public void The_optional_Akka_member_state_round_trips(MemberState member, string word)
+        internal void The_optional_Akka_member_state_round_trips(MemberState member, string word)
         {
             var reply = (View with { Nodes = [View.Nodes[0] with { Member = member }, View.Nodes[1]] }).ToReply();
 

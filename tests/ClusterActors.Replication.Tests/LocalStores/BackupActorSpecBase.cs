@@ -2,8 +2,6 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
-using ClusterActors.Actors.Backup;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Primaries;

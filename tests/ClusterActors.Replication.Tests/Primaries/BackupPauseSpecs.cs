@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.TestKit;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Primaries;
 using ClusterActors.Store.Log;

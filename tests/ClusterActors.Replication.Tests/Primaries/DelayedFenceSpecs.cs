@@ -1,6 +1,6 @@
 using Akka.TestKit;
 using ClusterActors.Actors.Data;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Writes;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 using ClusterActors.Replication.Primaries;
 
 namespace ClusterActors.Replication.Tests.Primaries;

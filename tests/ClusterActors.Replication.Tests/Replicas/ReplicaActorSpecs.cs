@@ -1,6 +1,6 @@
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Replication.Disk;

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Backup;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.Replication.Tests.Stores;
 

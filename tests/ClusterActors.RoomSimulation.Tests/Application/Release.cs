@@ -1,6 +1,6 @@
 using System.Text.Json;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Types;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Reflection;
 using System.Security.Claims;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Features;
 using ClusterActors.RoomSimulation.Tests.Application;
 using ClusterActors.RoomSimulation.Tests.Checks;
 using ClusterActors.RoomSimulation.Tests.Fleet;

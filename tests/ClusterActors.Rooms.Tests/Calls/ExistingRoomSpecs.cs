@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 

@@ -1,7 +1,7 @@
 using Akka.Hosting;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.PostgreSql;
 using ClusterActors.Testing;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using ClusterActors.Actors.Rooms;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Core.Worker;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;

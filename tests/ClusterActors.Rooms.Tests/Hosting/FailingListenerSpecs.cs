@@ -5,7 +5,7 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
 using Akka.Hosting.Logging;
-using ClusterActors.Actors.Logs;
+using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol.Activity;
 using ClusterActors.TestSupport;

@@ -5,7 +5,6 @@ using Akka.Event;
 using Akka.Hosting;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Worker;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,7 +3,7 @@ using System.Reflection.Emit;
 using System.Reflection.Metadata;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Actors.Rooms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Testing;

@@ -8,11 +8,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class BackpressureSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : BackpressureSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : BackpressureSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : BackpressureSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : BackpressureSpecs(TestEngine.Sockets);
 
     // So much that it leaves in several parts, whatever the system's buffers take at a time.
     private const int HighWater = 4 * 1024 * 1024;
@@ -21,7 +21,7 @@ public abstract class BackpressureSpecs(PollEngine engine) : TransportContract(e
 
     private readonly MeteredEchoConnection.Meter _meter = new();
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputHighWater = HighWater, OutputLimit = 2 * HighWater };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputHighWater = HighWater, OutputLimit = 2 * HighWater };
 
     [Fact]
     public async Task A_peer_that_does_not_read_its_answers_is_not_read_and_loses_nothing()

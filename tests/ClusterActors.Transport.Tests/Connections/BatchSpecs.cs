@@ -11,11 +11,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>Many connections that are ready in one round of a loop.</summary>
-public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
+public abstract class BatchSpecs(TestEngine engine) : TlsContract(engine)
 {
-    public sealed class With_epoll() : BatchSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : BatchSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : BatchSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : BatchSpecs(TestEngine.Sockets);
 
     private sealed class MeddlingConnection(Connection connection, Journal journal, Action meddle) : TestConnection(connection, journal)
     {
@@ -30,7 +30,7 @@ public abstract class BatchSpecs(PollEngine engine) : TlsContract(engine)
     // Around what is received ahead, without TLS and with it.
     private static readonly int[] Lengths = [1, 100, 8169, 8170, 8171, 8191, 8192, 8193, 20_000];
 
-    protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
+    private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
 
     [Fact]
     public async Task Connections_in_one_batch_each_receive_their_own_echo()

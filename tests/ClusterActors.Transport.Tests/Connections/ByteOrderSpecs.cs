@@ -6,11 +6,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class ByteOrderSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class ByteOrderSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : ByteOrderSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : ByteOrderSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : ByteOrderSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : ByteOrderSpecs(TestEngine.Sockets);
 
     private const int MiB = 1024 * 1024;
 

@@ -9,11 +9,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class ClosingSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : ClosingSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : ClosingSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : ClosingSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : ClosingSpecs(TestEngine.Sockets);
 
     private const int MoreThanBuffersHold = 16 * 1024 * 1024;
     private const int SmallReceiveBuffer = 16 * 1024;
@@ -26,7 +26,7 @@ public abstract class ClosingSpecs(PollEngine engine) : TransportContract(engine
         connection.Close();
     });
 
-    protected override ConnectionSettings Settings { get; } = new()
+    private protected override ConnectionSettings Settings { get; } = new()
     {
         OutputLimit = 2 * MoreThanBuffersHold,
         CloseTimeout = CloseTimeout,

@@ -11,11 +11,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>Connections that hold more together than they may.</summary>
-public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class EvictionSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : EvictionSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : EvictionSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : EvictionSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : EvictionSpecs(TestEngine.Sockets);
 
     /// <summary>Who is chosen.</summary>
     public sealed class Choice
@@ -40,7 +40,7 @@ public abstract class EvictionSpecs(PollEngine engine) : TransportContract(engin
 
     protected override int Loops => 2;
 
-    protected override ConnectionSettings Settings { get; } = new()
+    private protected override ConnectionSettings Settings { get; } = new()
     {
         OutputLimit = 1024 * MiB,
         TotalOutputLimit = 64 * MiB,

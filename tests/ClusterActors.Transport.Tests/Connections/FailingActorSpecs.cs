@@ -8,11 +8,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 [Collection(nameof(AloneCollection))]
-public abstract class FailingActorSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class FailingActorSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : FailingActorSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : FailingActorSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : FailingActorSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : FailingActorSpecs(TestEngine.Sockets);
 
     [Fact]
     public async Task An_actor_that_throws_on_input_closes_only_its_own_connection()

@@ -9,16 +9,16 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class FarEndSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class FarEndSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : FarEndSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : FarEndSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : FarEndSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : FarEndSpecs(TestEngine.Sockets);
 
     private const int MoreThanBuffersHold = 16 * 1024 * 1024;
     private const int SmallReceiveBuffer = 16 * 1024;
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
 
     [Fact]
     public async Task End_of_stream_from_the_peer_closes_the_connection()

@@ -6,11 +6,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class PausingSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class PausingSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : PausingSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : PausingSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : PausingSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : PausingSpecs(TestEngine.Sockets);
 
     private static readonly TestConnection.Do Resume = new(connection => connection.ResumeReading());
 

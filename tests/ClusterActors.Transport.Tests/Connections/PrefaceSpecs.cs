@@ -11,11 +11,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>What comes ahead of everything else on a connection is read apart from it.</summary>
-public abstract class PrefaceSpecs(PollEngine engine) : TlsContract(engine)
+public abstract class PrefaceSpecs(TestEngine engine) : TlsContract(engine)
 {
-    public sealed class With_epoll() : PrefaceSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : PrefaceSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : PrefaceSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : PrefaceSpecs(TestEngine.Sockets);
 
     /// <summary>Takes everything up to an exclamation mark, which says how the far end is to be called; nothing where something else than a question mark comes first.</summary>
     private sealed class UpToMark(Connection connection) : IPreface

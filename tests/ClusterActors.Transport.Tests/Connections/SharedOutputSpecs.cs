@@ -8,16 +8,16 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class SharedOutputSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class SharedOutputSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : SharedOutputSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : SharedOutputSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : SharedOutputSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : SharedOutputSpecs(TestEngine.Sockets);
 
     private const int MiB = 1024 * 1024;
     private const int SmallReceiveBuffer = 16 * 1024;
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 1024 * MiB };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 1024 * MiB };
 
     // Whatever the sizes are, and wherever a reader stops.
     [Theory]

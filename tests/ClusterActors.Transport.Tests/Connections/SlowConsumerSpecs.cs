@@ -8,17 +8,17 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class SlowConsumerSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class SlowConsumerSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : SlowConsumerSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : SlowConsumerSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : SlowConsumerSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : SlowConsumerSpecs(TestEngine.Sockets);
 
     private const int MoreThanBuffersHold = 16 * 1024 * 1024;
     private const int SmallReceiveBuffer = 16 * 1024;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    protected override ConnectionSettings Settings { get; } = new()
+    private protected override ConnectionSettings Settings { get; } = new()
     {
         OutputLimit = MoreThanBuffersHold + 1,
         SlowConsumerTimeout = Timeout,

@@ -6,11 +6,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class TimeLimitSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class TimeLimitSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : TimeLimitSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : TimeLimitSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : TimeLimitSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : TimeLimitSpecs(TestEngine.Sockets);
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Diagnostics;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Connections;
-using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tests.Harness;
 using ClusterActors.Transport.Tls;
 using Xunit;
@@ -10,7 +9,7 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>A TLS 1.2 client cannot start a second handshake. The client is <c>openssl</c>, because .NET cannot ask for one.</summary>
-public sealed class TlsRenegotiationSpecs() : TlsContract(PollEngine.Sockets)
+public sealed class TlsRenegotiationSpecs() : TlsContract(TestEngine.Sockets)
 {
     [SkippableTheory]
     [InlineData(true)]

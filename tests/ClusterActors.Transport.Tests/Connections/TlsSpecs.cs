@@ -13,25 +13,25 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>Connections that are encrypted, with .NET's own TLS at the far end.</summary>
-public abstract class TlsSpecs(PollEngine engine) : TlsContract(engine)
+public abstract class TlsSpecs(TestEngine engine) : TlsContract(engine)
 {
-    public sealed class With_epoll() : TlsSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : TlsSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : TlsSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : TlsSpecs(TestEngine.Sockets);
 
-    public sealed class With_epoll_and_a_public_certificate() : TlsSpecs(PollEngine.Epoll)
+    public sealed class With_epoll_and_a_public_certificate() : TlsSpecs(TestEngine.Epoll)
     {
-        protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
+        private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
-    public sealed class With_sockets_and_a_public_certificate() : TlsSpecs(PollEngine.Sockets)
+    public sealed class With_sockets_and_a_public_certificate() : TlsSpecs(TestEngine.Sockets)
     {
-        protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
+        private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
     protected override int Loops => 2;
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
 
     [Theory]
     [InlineData(1, 1)]

@@ -9,23 +9,23 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Connections;
 
 /// <summary>Encrypted connections whose far end sends what costs much, leaves in an unusual way, or does not read.</summary>
-public abstract class TlsUnderPressureSpecs(PollEngine engine) : TlsContract(engine)
+public abstract class TlsUnderPressureSpecs(TestEngine engine) : TlsContract(engine)
 {
-    public sealed class With_epoll() : TlsUnderPressureSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : TlsUnderPressureSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : TlsUnderPressureSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : TlsUnderPressureSpecs(TestEngine.Sockets);
 
-    public sealed class With_epoll_and_a_public_certificate() : TlsUnderPressureSpecs(PollEngine.Epoll)
+    public sealed class With_epoll_and_a_public_certificate() : TlsUnderPressureSpecs(TestEngine.Epoll)
     {
-        protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
+        private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
-    public sealed class With_sockets_and_a_public_certificate() : TlsUnderPressureSpecs(PollEngine.Sockets)
+    public sealed class With_sockets_and_a_public_certificate() : TlsUnderPressureSpecs(TestEngine.Sockets)
     {
-        protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
+        private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
 
     [Fact]
     public async Task Many_small_records_are_decrypted_in_bounded_batches()

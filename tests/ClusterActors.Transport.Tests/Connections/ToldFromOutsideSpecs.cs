@@ -6,11 +6,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Connections;
 
-public abstract class ToldFromOutsideSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class ToldFromOutsideSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : ToldFromOutsideSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : ToldFromOutsideSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : ToldFromOutsideSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : ToldFromOutsideSpecs(TestEngine.Sockets);
 
     [Fact]
     public async Task A_message_queued_before_the_bytes_is_handled_first()

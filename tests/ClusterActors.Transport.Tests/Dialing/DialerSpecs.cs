@@ -12,11 +12,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Dialing;
 
 [Collection(nameof(AloneCollection))]
-public abstract class DialerSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class DialerSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : DialerSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : DialerSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : DialerSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : DialerSpecs(TestEngine.Sockets);
 
     private readonly Dialer _dialer = new(new ListenSettings(), TimeProvider.System);
 

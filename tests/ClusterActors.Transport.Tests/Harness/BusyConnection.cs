@@ -4,7 +4,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Once told to, tells itself something for ever.</summary>
-public sealed class BusyConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
+internal sealed class BusyConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
 {
     public sealed record Again : INoSerializationVerificationNeeded
     {

@@ -4,7 +4,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>A factory out of a function.</summary>
-public sealed class DelegateFactory(Func<Connection, Props> create) : IConnectionFactory
+internal sealed class DelegateFactory(Func<Connection, Props> create) : IConnectionFactory
 {
     public Props Props(Connection connection) => create(connection);
 }

@@ -4,7 +4,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Sends back what arrives.</summary>
-public sealed class EchoConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
+internal sealed class EchoConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
 {
     protected override int OnBytes(Span<byte> bytes, out int needed)
     {

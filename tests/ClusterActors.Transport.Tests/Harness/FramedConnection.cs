@@ -8,7 +8,7 @@ namespace ClusterActors.Transport.Tests.Harness;
 /// Sends back every frame once it is complete, and takes none before. A frame is a length of four bytes, network order, and so
 /// many bytes of payload.
 /// </summary>
-public sealed class FramedConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
+internal sealed class FramedConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
 {
     public const int HeaderLength = 4;
 

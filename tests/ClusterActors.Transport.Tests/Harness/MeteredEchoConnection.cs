@@ -4,7 +4,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>An echo that keeps count of what it has received, and of the output that waited at each delivery.</summary>
-public sealed class MeteredEchoConnection(Connection connection, Journal journal, MeteredEchoConnection.Meter meter)
+internal sealed class MeteredEchoConnection(Connection connection, Journal journal, MeteredEchoConnection.Meter meter)
     : TestConnection(connection, journal)
 {
     /// <summary>Written on the loop's thread, read by the test.</summary>

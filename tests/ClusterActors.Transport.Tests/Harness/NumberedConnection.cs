@@ -3,7 +3,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Echoes, and expects to be told the numbers from 0 on, each on the thread that its connection's bytes come on.</summary>
-public sealed class NumberedConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
+internal sealed class NumberedConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
 {
     private int _next;
     private int _inside;

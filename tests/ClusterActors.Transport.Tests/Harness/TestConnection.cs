@@ -5,15 +5,15 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Takes every byte, answers none, and writes down what happens to it.</summary>
-public class TestConnection(Connection connection, Journal journal) : ConnectionActor(connection)
+internal class TestConnection(Connection connection, Journal journal) : ConnectionActor(connection)
 {
     /// <summary>Something to be done on the connection's own thread.</summary>
-    public sealed record Do(Action<Connection> Action) : INoSerializationVerificationNeeded;
+    internal sealed record Do(Action<Connection> Action) : INoSerializationVerificationNeeded;
 
     protected Journal Journal { get; } = journal;
 
     /// <summary>Looks at a connection on its own thread.</summary>
-    public static Task<T> AskAsync<T>(IActorRef actor, Func<Connection, T> question)
+    internal static Task<T> AskAsync<T>(IActorRef actor, Func<Connection, T> question)
     {
         var answer = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
         actor.Tell(new Do(connection => answer.SetResult(question(connection))));
@@ -21,7 +21,7 @@ public class TestConnection(Connection connection, Journal journal) : Connection
     }
 
     /// <summary>Does something on a connection's own thread, and returns when it is done.</summary>
-    public static Task DoAsync(IActorRef actor, Action<Connection> action) => AskAsync(actor, connection =>
+    internal static Task DoAsync(IActorRef actor, Action<Connection> action) => AskAsync(actor, connection =>
     {
         action(connection);
         return true;

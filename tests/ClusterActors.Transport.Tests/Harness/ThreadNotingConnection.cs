@@ -3,7 +3,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Writes down on which thread its bytes come.</summary>
-public sealed class ThreadNotingConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
+internal sealed class ThreadNotingConnection(Connection connection, Journal journal) : TestConnection(connection, journal)
 {
     protected override int OnBytes(Span<byte> bytes, out int needed)
     {

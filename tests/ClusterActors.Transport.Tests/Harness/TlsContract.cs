@@ -4,20 +4,19 @@ using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Connections;
-using ClusterActors.Transport.Polling;
 using ClusterActors.Transport.Tls;
 
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>What every engine has to fulfil for connections that are encrypted, with .NET's own TLS at the far end.</summary>
-public abstract class TlsContract(PollEngine engine) : TransportContract(engine)
+public abstract class TlsContract(TestEngine engine) : TransportContract(engine)
 {
     protected const int MiB = 1024 * 1024;
 
     protected static SslStreamCertificateContext Certificate { get; } = SslStreamCertificateContext.Create(Create(), null);
 
     /// <summary>The side of the node.</summary>
-    protected virtual TlsRole Role { get; } = new TlsRole.Listener(Certificate, TakesPlain: true);
+    private protected virtual TlsRole Role { get; } = new TlsRole.Listener(Certificate, TakesPlain: true);
 
     protected static Task ShakeAsync(SslStream stream) => stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
     {
@@ -25,14 +24,14 @@ public abstract class TlsContract(PollEngine engine) : TransportContract(engine)
         RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate!.Subject == "CN=test",
     }).WaitAsync(Eventually.Limit);
 
-    protected static Connection With(Connection connection, TlsRole role)
+    private protected static Connection With(Connection connection, TlsRole role)
     {
         connection.Tls = role;
         return connection;
     }
 
     /// <summary>Opens a port, connects, and returns both ends when they have agreed.</summary>
-    protected async Task<(TcpPeer Peer, SslStream Stream, ConnectionNews.Opened Server)> SecureAsync(
+    private protected async Task<(TcpPeer Peer, SslStream Stream, ConnectionNews.Opened Server)> SecureAsync(
         Func<Connection, Props> create, int receiveBuffer = 0, int cut = 64 * MiB)
     {
         var (peer, server) = await PairAsync(connection => create(With(connection, Role)), receiveBuffer);

@@ -9,21 +9,29 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Harness;
 
+/// <summary>Stands for the internal <see cref="PollEngine"/>, because test classes must be public.</summary>
+public enum TestEngine
+{
+    Auto,
+    Epoll,
+    Sockets,
+}
+
 /// <summary>
 /// What every engine has to fulfil. A class of specs derives from this, and holds one nested class for each engine by which it
 /// is run.
 /// </summary>
-public abstract class TransportContract(PollEngine engine) : IAsyncLifetime
+public abstract class TransportContract(TestEngine engine) : IAsyncLifetime
 {
     private readonly List<TcpPeer> _peers = [];
 
-    protected PollEngine Engine { get; } = engine;
+    private protected PollEngine Engine { get; } = Enum.Parse<PollEngine>(engine.ToString());
 
     protected virtual int Loops => 1;
 
     protected virtual bool Reserves => false;
 
-    protected virtual ConnectionSettings Settings { get; } = new();
+    private protected virtual ConnectionSettings Settings { get; } = new();
 
     protected TransportHost Host { get; private set; } = null!;
 
@@ -47,11 +55,11 @@ public abstract class TransportContract(PollEngine engine) : IAsyncLifetime
         return bytes;
     }
 
-    protected AcceptLoop ListenEcho() => Host.Listen(Echo);
+    private protected AcceptLoop ListenEcho() => Host.Listen(Echo);
 
-    protected Props Echo(Connection connection) => Props.Create(() => new EchoConnection(connection, Journal));
+    private protected Props Echo(Connection connection) => Props.Create(() => new EchoConnection(connection, Journal));
 
-    protected async Task<TcpPeer> ConnectAsync(AcceptLoop port, int receiveBuffer = 0) =>
+    private protected async Task<TcpPeer> ConnectAsync(AcceptLoop port, int receiveBuffer = 0) =>
         await ConnectAsync(port.Endpoint, receiveBuffer);
 
     protected async Task<TcpPeer> ConnectAsync(IPEndPoint endpoint, int receiveBuffer = 0)
@@ -62,7 +70,7 @@ public abstract class TransportContract(PollEngine engine) : IAsyncLifetime
     }
 
     /// <summary>Opens a port, connects, and returns both ends.</summary>
-    protected async Task<(TcpPeer Peer, ConnectionNews.Opened Server)> PairAsync(Func<Connection, Props> create, int receiveBuffer = 0)
+    private protected async Task<(TcpPeer Peer, ConnectionNews.Opened Server)> PairAsync(Func<Connection, Props> create, int receiveBuffer = 0)
     {
         var peer = await ConnectAsync(Host.Listen(create), receiveBuffer);
         return (peer, await Journal.NextAsync<ConnectionNews.Opened>());

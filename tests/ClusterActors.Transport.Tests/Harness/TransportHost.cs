@@ -25,14 +25,14 @@ public sealed class TransportHost : IAsyncDisposable
         akka { loglevel = OFF, stdout-loglevel = OFF, log-dead-letters = off }
         """));
 
-    public LoopGroup Group { get; }
+    internal LoopGroup Group { get; }
 
     public FakeTimeProvider Time { get; } = new();
 
     /// <summary>What the accept loops have told.</summary>
     public Journal AcceptNews { get; } = new();
 
-    public static async Task<TransportHost> StartAsync(PollEngine engine, int loops = 1, ConnectionSettings? settings = null, bool reserves = false)
+    internal static async Task<TransportHost> StartAsync(PollEngine engine, int loops = 1, ConnectionSettings? settings = null, bool reserves = false)
     {
         if (engine == PollEngine.Epoll)
             Requires.Linux("epoll");
@@ -45,11 +45,11 @@ public sealed class TransportHost : IAsyncDisposable
     }
 
     /// <summary>Listens on IPv4 loopback, or on <paramref name="endpoint"/>.</summary>
-    public AcceptLoop Listen(Func<Connection, Props> create, IPEndPoint? endpoint = null, ListenSettings? settings = null) =>
+    internal AcceptLoop Listen(Func<Connection, Props> create, IPEndPoint? endpoint = null, ListenSettings? settings = null) =>
         Listen(new DelegateFactory(create), endpoint, settings);
 
     /// <inheritdoc cref="Listen(Func{Connection, Props}, IPEndPoint?, ListenSettings?)"/>
-    public AcceptLoop Listen(IConnectionFactory factory, IPEndPoint? endpoint = null, ListenSettings? settings = null)
+    internal AcceptLoop Listen(IConnectionFactory factory, IPEndPoint? endpoint = null, ListenSettings? settings = null)
     {
         var owner = System.ActorOf(Props.Create(() => new JournalActor(AcceptNews)));
         var port = AcceptLoop.Open(endpoint ?? new IPEndPoint(IPAddress.Loopback, 0), settings ?? new ListenSettings(), Group, factory, owner);

@@ -3,9 +3,9 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Fails while it is created, or right after its connection is open.</summary>
-public sealed class UnstartableConnection : TestConnection
+internal sealed class UnstartableConnection : TestConnection
 {
-    public UnstartableConnection(Connection connection, Journal journal, bool opensFirst)
+    internal UnstartableConnection(Connection connection, Journal journal, bool opensFirst)
         : base(connection, journal)
     {
         if (!opensFirst)

@@ -3,7 +3,7 @@ using ClusterActors.Transport.Connections;
 namespace ClusterActors.Transport.Tests.Harness;
 
 /// <summary>Writes down on which thread it starts, instead of being opened.</summary>
-public sealed class WhereConnection(Connection connection, Journal journal) : ConnectionActor(connection)
+internal sealed class WhereConnection(Connection connection, Journal journal) : ConnectionActor(connection)
 {
     protected override void PreStart()
     {

@@ -9,11 +9,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Listening;
 
 [Collection(nameof(AloneCollection))]
-public abstract class AcceptLoopSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class AcceptLoopSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : AcceptLoopSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : AcceptLoopSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : AcceptLoopSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : AcceptLoopSpecs(TestEngine.Sockets);
 
     [Theory]
     [InlineData("127.0.0.1", "127.0.0.1")] // IPv4 alone

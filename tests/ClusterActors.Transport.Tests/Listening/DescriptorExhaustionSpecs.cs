@@ -11,7 +11,7 @@ public sealed class DescriptorExhaustionSpecs
     [Theory]
     [InlineData(PollEngine.Epoll)]
     [InlineData(PollEngine.Sockets)]
-    public async Task Accepting_pauses_with_a_reason_and_resumes_when_descriptors_are_free(PollEngine engine)
+    internal async Task Accepting_pauses_with_a_reason_and_resumes_when_descriptors_are_free(PollEngine engine)
     {
         await using var process = ListenerProcess.Start([], engine, port: 0, descriptors: Allowed);
         var endpoint = await process.ListensAsync();

@@ -8,7 +8,7 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Listening;
 
-public sealed class ListenFailureSpecs() : TransportContract(PollEngine.Auto)
+public sealed class ListenFailureSpecs() : TransportContract(TestEngine.Auto)
 {
     private const int PrivilegedPort = 81;
 

@@ -12,17 +12,17 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Loops;
 
 [Collection(nameof(AloneCollection))]
-public abstract class IoActorSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class IoActorSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : IoActorSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : IoActorSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : IoActorSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : IoActorSpecs(TestEngine.Sockets);
 
     private const int MoreThanBuffersHold = 16 * 1024 * 1024;
 
     protected override int Loops => 2;
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = MoreThanBuffersHold };
 
     [Fact]
     public async Task Each_loop_runs_on_a_thread_named_after_its_number()

@@ -10,11 +10,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Loops;
 
-public abstract class IoLoopSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class IoLoopSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : IoLoopSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : IoLoopSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : IoLoopSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : IoLoopSpecs(TestEngine.Sockets);
 
     [Fact]
     public async Task All_callbacks_of_an_actor_run_on_the_thread_of_its_loop()

@@ -6,11 +6,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Loops;
 
-public abstract class LoopGroupSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class LoopGroupSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : LoopGroupSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : LoopGroupSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : LoopGroupSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : LoopGroupSpecs(TestEngine.Sockets);
 
     protected override int Loops => 3;
 

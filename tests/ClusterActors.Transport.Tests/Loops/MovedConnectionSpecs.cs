@@ -9,11 +9,11 @@ using Xunit;
 
 namespace ClusterActors.Transport.Tests.Loops;
 
-public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class MovedConnectionSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : MovedConnectionSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : MovedConnectionSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : MovedConnectionSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : MovedConnectionSpecs(TestEngine.Sockets);
 
     private const int Large = 4 * 1024 * 1024;
 
@@ -21,7 +21,7 @@ public abstract class MovedConnectionSpecs(PollEngine engine) : TransportContrac
 
     protected override int Loops => 2;
 
-    protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 2 * Large };
+    private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 2 * Large };
 
     [Fact]
     public async Task Pending_output_for_a_slow_reader_is_sent_from_the_new_loop()

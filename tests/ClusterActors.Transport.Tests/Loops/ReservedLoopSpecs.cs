@@ -10,11 +10,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Loops;
 
 /// <summary>The loop that may wait: whoever asks for it is served there, and nobody else waits with it.</summary>
-public abstract class ReservedLoopSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class ReservedLoopSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : ReservedLoopSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : ReservedLoopSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : ReservedLoopSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : ReservedLoopSpecs(TestEngine.Sockets);
 
     private sealed class Reserved(Func<Connection, Props> create) : IConnectionFactory
     {

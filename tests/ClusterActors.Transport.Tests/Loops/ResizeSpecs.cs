@@ -8,11 +8,11 @@ using Xunit;
 namespace ClusterActors.Transport.Tests.Loops;
 
 [Collection(nameof(AloneCollection))]
-public abstract class ResizeSpecs(PollEngine engine) : TransportContract(engine)
+public abstract class ResizeSpecs(TestEngine engine) : TransportContract(engine)
 {
-    public sealed class With_epoll() : ResizeSpecs(PollEngine.Epoll);
+    public sealed class With_epoll() : ResizeSpecs(TestEngine.Epoll);
 
-    public sealed class With_sockets() : ResizeSpecs(PollEngine.Sockets);
+    public sealed class With_sockets() : ResizeSpecs(TestEngine.Sockets);
 
     private readonly List<IActorRef> _servers = [];
 

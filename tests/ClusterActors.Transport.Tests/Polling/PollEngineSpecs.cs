@@ -30,7 +30,7 @@ public sealed class PollEngineSpecs
         [Theory]
         [InlineData(PollEngine.Epoll)]
         [InlineData(PollEngine.Sockets)]
-        public void A_wake_ends_the_next_wait(PollEngine engine)
+        internal void A_wake_ends_the_next_wait(PollEngine engine)
         {
             using var poller = Create(engine);
 
@@ -42,7 +42,7 @@ public sealed class PollEngineSpecs
         [Theory]
         [InlineData(PollEngine.Epoll)]
         [InlineData(PollEngine.Sockets)]
-        public void A_wake_from_another_thread_ends_a_wait(PollEngine engine)
+        internal void A_wake_from_another_thread_ends_a_wait(PollEngine engine)
         {
             using var poller = Create(engine);
             var waker = new Thread(poller.Wake);
@@ -59,7 +59,7 @@ public sealed class PollEngineSpecs
         [Theory]
         [InlineData(PollEngine.Epoll)]
         [InlineData(PollEngine.Sockets)]
-        public void A_late_wake_does_nothing(PollEngine engine)
+        internal void A_late_wake_does_nothing(PollEngine engine)
         {
             var poller = Create(engine);
             poller.Dispose();

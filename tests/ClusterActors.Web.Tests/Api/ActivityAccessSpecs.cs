@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Hosting;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms;
 using ClusterActors.TestRooms;
 using ClusterActors.Web.Tests.Harness;

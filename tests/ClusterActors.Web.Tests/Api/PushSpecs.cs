@@ -1,12 +1,13 @@
 using System.Net;
 using System.Text.Json;
 using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Client;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Push;
 using ClusterActors.TestSupport;
 using ClusterActors.Web.Tests.Harness;
 using ClusterActors.Worker.Exchange;
+using ClusterActors.Worker.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Web.Tests.Api;

@@ -5,7 +5,6 @@ using Akka.Hosting;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Hosting;

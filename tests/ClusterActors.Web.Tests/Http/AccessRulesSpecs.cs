@@ -1,5 +1,5 @@
 using System.Text;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
 using ClusterActors.Web.Http;
 

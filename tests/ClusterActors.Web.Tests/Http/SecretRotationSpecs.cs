@@ -68,7 +68,7 @@ public class SecretRotationSpecs
     private static async Task AcceptsAsync(WebNode node, string age, bool isAccepted)
     {
         // Each wrong secret lengthens the delay of the next, so wait for the node itself before asking over HTTP.
-        var live = Actors.Hosting.NodeContext.In(node.System)!.Live;
+        var live = Core.Hosting.NodeContext.In(node.System)!.Live;
         await Eventually.HoldsAsync(
             () => Kinds.All(kind => live.Current.Security.Accepted().Contains(SecretOf($"the {age} {kind} secret")) == isAccepted), "the secrets are reloaded");
         foreach (var kind in Kinds)

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.TestKit;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;

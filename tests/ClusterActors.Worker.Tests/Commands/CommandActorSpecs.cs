@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestHarness;

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Worker.Tests.Commands;

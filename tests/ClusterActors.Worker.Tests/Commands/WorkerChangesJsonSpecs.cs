@@ -1,5 +1,4 @@
 using System.Text;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 using ClusterActors.Worker.Commands;
 

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Gateway;
+using ClusterActors.Gateway;
 using ClusterActors.Worker.Exchange;
 
 namespace ClusterActors.Worker.Tests.Exchange;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core.Logs;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Worker.Exchange;
 

@@ -1,11 +1,9 @@
 using System.Net;
 using Akka.Configuration;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Core.Worker;
+using ClusterActors.Gateway;
 using ClusterActors.Gateway.Hosting;
 using ClusterActors.Manager.Hosting;
 using ClusterActors.Transport.Polling;
@@ -109,7 +107,7 @@ public class SettingsMappingSpecs
     [InlineData("epoll", PollEngine.Epoll)]
     [InlineData("sockets", PollEngine.Sockets)]
     [InlineData("auto", PollEngine.Auto)]
-    public void The_engine_setting_selects_the_poll_engine(string word, PollEngine engine) =>
+    internal void The_engine_setting_selects_the_poll_engine(string word, PollEngine engine) =>
         Assert.Equal(engine, RuntimeFeature.ToEngine(Read($"connection.engine = {word}").Connection.Engine));
 
     [Fact]

@@ -1,4 +1,3 @@
-using ClusterActors.Actors.Metrics;
 using ClusterActors.Worker.Metrics;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Worker.Metrics;
 using FsCheck.Xunit;
 
 namespace ClusterActors.Worker.Tests.Metrics;

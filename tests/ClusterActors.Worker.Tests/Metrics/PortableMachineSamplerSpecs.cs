@@ -1,4 +1,4 @@
-using ClusterActors.Actors.Metrics;
+using ClusterActors.Worker.Metrics;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Worker.Tests.Metrics;

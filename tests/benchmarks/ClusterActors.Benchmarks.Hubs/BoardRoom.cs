@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ClusterActors.Actors.Worker;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR;
 using Microsoft.AspNetCore.SignalR;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Client;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Messages;
 using static ClusterActors.Node.Dev.Touring.TourSession;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Akka.Dispatch;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Transport.Connections;
 
 namespace ClusterActors.Worker.Clients.Dispatch;

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 

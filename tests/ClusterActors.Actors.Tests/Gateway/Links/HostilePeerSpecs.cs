@@ -1,7 +1,7 @@
 using System.Text;
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

@@ -1,5 +1,5 @@
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.TestHarness;
 

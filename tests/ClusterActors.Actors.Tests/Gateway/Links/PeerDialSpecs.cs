@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ClusterActors.Actors.Configuration;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Core.Configuration;
+using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.TestHarness;

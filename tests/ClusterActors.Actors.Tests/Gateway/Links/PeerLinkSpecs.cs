@@ -1,8 +1,8 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Hosting;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Backup;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;

@@ -1,10 +1,10 @@
 using Akka.Actor;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Manager;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Manager.Links;
+using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 

@@ -1,6 +1,6 @@
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Access;
 using ClusterActors.TestHarness;
 

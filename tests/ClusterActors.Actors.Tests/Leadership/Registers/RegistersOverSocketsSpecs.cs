@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Hosting;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Gateway;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using Xunit.Abstractions;
 
 namespace ClusterActors.FleetTests.Data.FleetStore;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Configuration;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
@@ -153,7 +153,7 @@ internal sealed class StoreFleet : ProcessFleet
     public bool HasAllReplicas(DataView data) => data.Partitions.Any() && data.Partitions.All(partition =>
         partition is { State: OriginState.Serving, Move: null } && partition.Replicas.Count(replica => replica is { Counts: true, IsThere: true }) == Members.Count - 1);
 
-    public override async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
+    internal override async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
     {
         var data = await base.ShowsAsync(condition, expectation);
         Step(expectation);

@@ -2,10 +2,10 @@ using System.Collections.Immutable;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Database;
 using ClusterActors.Manager.Leadership.Rules;
-using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Registry;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Manager.Tests.Leadership.Database.LeaseSimulation;
+using PartialRegistry = ClusterActors.Manager.Registry.PartialRegistry;
 
 namespace ClusterActors.Manager.Tests.Leadership.Database;
 

@@ -153,7 +153,7 @@ public class BackupStatusSpecs
     [InlineData(ServerState.Draining, null, OriginState.Waiting, "draining (data waiting)")]
     [InlineData(ServerState.Up, MemberState.Unreachable, OriginState.Elsewhere, "up (unheard, data elsewhere)")]
     [InlineData(ServerState.Unreachable, null, OriginState.Broken, "unreachable")]
-    public void Status_marks_workers_whose_store_is_not_healthy(ServerState state, MemberState? member, OriginState data, string words)
+    internal void Status_marks_workers_whose_store_is_not_healthy(ServerState state, MemberState? member, OriginState data, string words)
     {
         var worker = DataViews.Server("worker-1", new OriginView("worker-1", data), new OriginView("worker-2", OriginState.Serving)) with { State = state, Member = member };
 

@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Gateway;

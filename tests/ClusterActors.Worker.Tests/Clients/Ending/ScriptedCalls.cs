@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
-using ClusterActors.Actors.Configuration;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Configuration;
 using ClusterActors.Worker.Clients.Dispatch;
 using ClusterActors.Worker.Threads;
 

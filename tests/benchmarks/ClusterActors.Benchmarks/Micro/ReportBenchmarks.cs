@@ -21,10 +21,10 @@ public class ReportBenchmarks
     }
 
     [Benchmark(Description = "read report, first row of names")]
-    public Message? ReadFirstRow() => Read(_firstRow);
+    public object? ReadFirstRow() => Read(_firstRow);
 
     [Benchmark(Description = "read report, every name and seq")]
-    public Message? ReadFull() => Read(_full);
+    public object? ReadFull() => Read(_full);
 
     [Benchmark(Description = "read report, every name and seq; write reply and frame")]
     public int ReadAndReply()

@@ -3,8 +3,6 @@ using System.Net.Sockets;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using ClusterActors.Actors.Gateway;
-using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Logs;
@@ -17,6 +15,7 @@ using ClusterActors.Transport.Polling;
 using ClusterActors.Worker;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Clients.Dispatch;
+using ClusterActors.Worker.Hosting;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;

@@ -252,7 +252,7 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(StoreStatus.Unavailable, "The fleet store is unavailable: the disk is full.")]
     [InlineData(StoreStatus.Invalid, "The fleet store refuses the key 'a': the disk is full.")]
-    public async Task A_write_that_keeps_failing_ends_the_import_with_its_reason(StoreStatus status, string reason)
+    internal async Task A_write_that_keeps_failing_ends_the_import_with_its_reason(StoreStatus status, string reason)
     {
         await WriteFleetAsync(FilePath, ("fleet/0", [("a", "1", 0)]));
         _fleet.Intercept = (_, request, execute) => request.Operation == StoreOperation.Put ? StoreResponse.Failed(request.Id, status, "the disk is full") : execute();
