@@ -100,8 +100,11 @@ export interface HubConnectionLike {
   };
 }
 
-/** `statusCode` is 401 or 403 if the server has denied the connection, for example because the login has expired. */
-export type LiveError = Error & { statusCode?: number };
+/**
+ * The failure of a stream or a connection. `code` is the server's, or else `refused`, `failed`, `unavailable` or `closed`. Only an exception
+ * of your own callback has none. If the server has denied the connection, `statusCode` is 401 or 403, and `code` is `unauthorized` or `forbidden`.
+ */
+export type LiveError = Error & { code?: string; statusCode?: number };
 
 /**
  * - `live`: the connection and all its streams work.
@@ -121,7 +124,12 @@ export interface WatchOptions {
   onError?: (error: LiveError) => void;
 }
 
-export interface FollowOptions<TValue = any> extends WatchOptions {
+export interface StreamOptions extends WatchOptions {
+  /** Called with the status of this stream and its connection, and again after each change. */
+  onStatus?: (status: LiveStatus, error?: LiveError) => void;
+}
+
+export interface FollowOptions<TValue = any> extends StreamOptions {
   /** The number of the last entry that you already have. The default is 0. */
   after?: number;
   /**
@@ -150,7 +158,7 @@ export interface FollowOptions<TValue = any> extends WatchOptions {
  * If `onView` is slow, or its promise is pending, the views in between are skipped. Returns a function that ends the watch.
  */
 export function watch<TView = any>(
-  connection: HubConnectionLike, method: string, args: readonly unknown[], onView: (view: TView) => void, options?: WatchOptions): () => void;
+  connection: HubConnectionLike, method: string, args: readonly unknown[], onView: (view: TView) => void, options?: StreamOptions): () => void;
 
 /**
  * Calls `onValue` for each entry of a room's history, once and in order, through any reconnect. The hub method gets the number of
@@ -179,7 +187,10 @@ export interface CommandOptions {
  * no work, throw a `RoomException` with `RoomError.Refused`.
  */
 export interface CommandError extends Error {
-  /** The code of the refusal, if it has one. Without a result, it is `outcome-unknown`, or `failed` or `unavailable` if nothing has changed. */
+  /**
+   * The code of the refusal. If that has none, a room's `call` sets `refused`. Without a result, it is `outcome-unknown`, or `failed` or
+   * `unavailable` if nothing has changed. After `close()`, it is `closed`.
+   */
   code?: string;
   /**
    * Whether the command may have taken effect. It is false only if it is proven that nothing has changed. Each attempt that was sent
@@ -208,45 +219,133 @@ export interface OfferedRoom {
 }
 
 type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;
-type CallArguments<TInput> = {} extends TInput ? [input?: TInput, options?: CommandOptions] : [input: TInput, options?: CommandOptions];
+type CallArguments<TInput, TView> = {} extends TInput ? [input?: TInput, options?: CallOptions<TView>] : [input: TInput, options?: CallOptions<TView>];
 
-export interface RoomCalls<TCalls> {
+export interface CallOptions<TView> extends CommandOptions {
+  /**
+   * Returns the view as it will be after the call. The room's watches get that immediately, until the real view has the call or the call fails.
+   * The function gets a frozen view, and runs again for each newer one. If it throws, the error is reported, and the call continues without it.
+   * While the call has no reply, newer views wait, for 30 seconds at most.
+   */
+  optimistic?: (view: TView) => TView;
+}
+
+export interface RoomCalls<TCalls, TView = never> {
   /**
    * Makes an offered call, and resolves with its reply. It retries like `command`, takes effect once, and rejects with a `CommandError`.
-   * The view can still be the old one when it resolves.
+   * The calls to one room take effect in the order in which you make them, and do not wait for other rooms.
+   *
+   * It resolves when each watch of the room has been given a view with its save, and at the latest 10 seconds after the reply.
+   * It waits at most 1 second for an async callback that was already running, because that callback may be awaiting the call.
    */
-  call<TName extends keyof TCalls & string>(name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">>): Promise<PartOf<TCalls[TName], "reply">>;
+  call<TName extends keyof TCalls & string>(
+    name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">, TView>): Promise<PartOf<TCalls[TName], "reply">>;
+}
+
+/** A value that changes. Both functions are bound, and fit React's `useSyncExternalStore`. */
+export interface LiveStore<T> {
+  /** Returns the same frozen object until the value changes. The value is up to date while the store has a subscriber. */
+  get(): T;
+  /** Calls `listener` after each change. Returns a function that ends the calls. */
+  subscribe(listener: () => void): () => void;
+}
+
+export interface StatusState {
+  status: LiveStatus;
+  error: LiveError | undefined;
+}
+
+export interface ViewState<TView> {
+  /** The view with the optimistic changes. It is undefined before the first view, and after the server has refused the watch. */
+  view: TView | undefined;
+  /** Why the watch has failed, until the next view arrives. A lost connection only changes the status. */
+  error: LiveError | undefined;
 }
 
 export interface RoomView<TView> {
-  /** Calls `onView` with the room's newest view, like the function `watch`. Returns a function that ends the watch. */
-  watch(onView: (view: TView) => void, options?: WatchOptions): () => void;
+  /** Calls `onView` with the room's newest view, like the function `watch`. The view never goes back. Returns a function that ends the watch. */
+  watch(onView: (view: TView) => void, options?: StreamOptions): () => void;
+  /** The view as a store, for a framework. A subscriber counts as a watch. All watches of a room share one stream. */
+  readonly view: LiveStore<ViewState<TView>>;
+}
+
+export interface HistoryEntry<TEntry> {
+  number: number;
+  value: TEntry;
+}
+
+export interface OlderOptions extends CommandOptions {
+  /** Returns only entries with a lower number. The default is the newest entries. */
+  before?: number;
+  /** The largest number of entries, from 1 to 1,000. The default is 50. */
+  limit?: number;
 }
 
 export interface RoomHistory<TEntry> {
   /** Calls `onEntry` for each entry of the room's history, like the function `follow`. Returns a function that ends it. */
   follow(onEntry: (entry: TEntry, number: number) => void, options?: FollowOptions<TEntry>): () => void;
+  /** Reads entries, oldest first, and retries like `call`. Fewer than `limit` mean that there are no older ones. It rejects with a `LiveError`. */
+  older(options?: OlderOptions): Promise<HistoryEntry<TEntry>[]>;
 }
 
-/** One room. It has `watch` and `follow` only if the server offers its view and its history. */
-export type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"]>
+export interface RoomPresence {
+  /** Makes this user present in the room, and calls `onUsers` with the sorted identifiers of all present users. Returns a function that ends it. */
+  presence(onUsers: (users: readonly string[]) => void, options?: StreamOptions): () => void;
+}
+
+/** One room. It has the members for its view, its history and its presence only if the server offers those. */
+export type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"], PartOf<TRoom, "view">>
   & (TRoom extends { view: infer TView } ? RoomView<TView> : {})
-  & (TRoom extends { entry: infer TEntry } ? RoomHistory<TEntry> : {});
+  & (TRoom extends { entry: infer TEntry } ? RoomHistory<TEntry> : {})
+  & (TRoom extends { presence: unknown } ? RoomPresence : {});
 
 export interface RoomClient<TRooms extends Record<keyof TRooms, OfferedRoom>> {
-  /** Returns a reference to a room, and sends nothing. Pass no id if the server offers only the user's own room. */
+  /** Returns the same object for the same room, and sends nothing. Pass no id if the server offers only the user's own room. */
   get<TType extends keyof TRooms & string>(
     type: TType, ...id: TRooms[TType]["id"] extends null ? [] : null extends TRooms[TType]["id"] ? [id?: string] : [id: TRooms[TType]["id"]]
   ): RoomRef<TRooms[TType]>;
+  /** The status of the connection and of all its streams. */
+  readonly status: LiveStore<StatusState>;
+}
+
+export interface ConnectedRooms<TRooms extends Record<keyof TRooms, OfferedRoom>> extends RoomClient<TRooms> {
+  /** Microsoft's `HubConnection`, for the methods of your own hub. */
+  readonly connection: RoomConnection;
+  /** Closes the connection for good, and ends all streams. Calls without a reply reject with the code `closed`. */
+  close(): Promise<void>;
+}
+
+/** The members of `HubConnection` that a page needs beside its rooms. */
+export interface RoomConnection extends HubConnectionLike {
+  invoke<T = any>(methodName: string, ...args: any[]): Promise<T>;
+  send(methodName: string, ...args: any[]): Promise<void>;
+  on(methodName: string, handler: (...args: any[]) => any): void;
+  off(methodName: string, handler?: (...args: any[]) => void): void;
+  onreconnected(callback: () => void): void;
+}
+
+/** The options of SignalR's `withUrl`, such as `accessTokenFactory`, and two more. */
+export interface ConnectOptions {
+  /** Called when an attempt to connect fails, or the server refuses or closes the connection with an error. The default writes to the console. */
+  onError?: (error: LiveError) => void;
+  /** The module `@microsoft/signalr`. The default is the installed package or, for live.js, the global `signalR`. */
+  signalR?: { HubConnectionBuilder: new () => any };
+  accessTokenFactory?: () => string | Promise<string>;
+  [option: string]: unknown;
 }
 
 /** Any offers, for a page without generated types. */
-export type AnyRooms = Record<string, { id: string | null; calls: Record<string, { input: any; reply: any }>; view: any; entry: any }>;
+export type AnyRooms =
+  Record<string, { id: string | null; calls: Record<string, { input: any; reply: any }>; view: any; entry: any; presence: readonly string[] }>;
 
 /**
- * Returns the rooms of a hub that the server maps with `MapRoomHub`. Pass the type `Rooms` of its generated file, so that the compiler
- * checks each name, input, reply, view and entry. You can call this before `start()`.
+ * Connects to a hub that the server maps with `MapRoomHub`, and returns its rooms immediately. Calls and streams wait for the connection.
+ * It has the time limits of `withConnectTimeout`, and retries until you call `close()`, also after a denial. Only a hub that refuses
+ * the client ends the attempts. Pass the type `Rooms` of the generated file, so that the compiler checks each name, input, reply, view and entry.
  */
+export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(url: string, options?: ConnectOptions): ConnectedRooms<TRooms>;
+
+/** Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`. */
 export function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(connection: HubConnectionLike): RoomClient<TRooms>;
 
 /**

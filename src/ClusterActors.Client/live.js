@@ -1,14 +1,11 @@
 // Keeps a page up to date with a room, through Microsoft's SignalR client (@microsoft/signalr).
 //
-//   const { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
-//   const connection = new signalR.HubConnectionBuilder().withUrl("/chat", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
-//   watch(connection, "Watch", [id], view => render(view));
-//   follow(connection, "Lines", [id], line => append(line));
-//   watchStatus(connection, status => show(status));
-//   await startWithRetry(connection);
-//   await command(connection, "Say", [id, text]);
+//   const chat = ClusterActors.connectRooms("/rooms").get("chat", id);
+//   chat.watch(view => render(view));
+//   chat.follow(line => append(line));
+//   await chat.call("Say", { text });
 //
-// For a hub of MapRoomHub, roomsOf(connection).get(type, id) has the same three functions as watch, follow and call.
+// That is for a hub of MapRoomHub. The functions watch, follow and command do the same on a connection to a hub of your own.
 //
 // This file needs no build step. The npm package exports the same functions, and clusteractors.d.mts documents them. Times are in ms.
 globalThis.ClusterActors = (() => {
@@ -75,9 +72,18 @@ globalThis.ClusterActors = (() => {
   // Gives an error the statusCode 401 or 403 if it has one. SignalR keeps the status of a failed negotiation only in the message.
   function isDenial(error) {
     const statusCode = isClosedByServer(error) ? undefined : /Status code '(401|403)'/.exec(error?.message)?.[1];
-    if (statusCode) error.statusCode = Number(statusCode);
+    if (statusCode) Object.assign(error, { statusCode: Number(statusCode), code: statusCode === "401" ? "unauthorized" : "forbidden" });
     return statusCode !== undefined;
   }
+
+  // Gives an error a code, unless it has one. SignalR can also fail with a text.
+  function withCode(error, code) {
+    if (code && Object(error) === error && typeof error.code !== "string") Reflect.set(error, "code", code);
+    return error;
+  }
+
+  // An instance of version 0.16 lacks some methods of the hub of rooms.
+  const isUnknownMethod = error => /^Failed to invoke '[^']*' due to an error on the server\. HubException: Method does not exist\.$/.test(error?.message);
 
   function withConnectTimeout(options = {}) {
     if (typeof options !== "object" || options === null) throw new TypeError("The argument must be an object with the options of withUrl.");
@@ -154,8 +160,8 @@ globalThis.ClusterActors = (() => {
   }
 
   const live = { status: "live" };
-  const reconnecting = error => ({ status: "reconnecting", error });
-  const refused = error => ({ status: "refused", error });
+  const reconnecting = error => ({ status: "reconnecting", error: withCode(error, "unavailable") });
+  const refused = error => ({ status: "refused", error: withCode(error, "refused") });
 
   // Knows the streams of a connection. It opens them when there is a connection, and combines their conditions into one status.
   class Monitor {
@@ -164,6 +170,15 @@ globalThis.ClusterActors = (() => {
 
     // The callback of startWithRetry.
     onError;
+
+    // Whether this connection's instance has version 0.16, which neither orders calls nor sends versions.
+    isOldServer = false;
+
+    // Whether connectRooms starts the connection. A further attempt then does not end a denial.
+    isManaged = false;
+
+    // Whether the page has closed the connection for good.
+    isEnded = false;
 
     #connection;
     #outage = reconnecting();
@@ -176,6 +191,7 @@ globalThis.ClusterActors = (() => {
       connection.onreconnecting?.(error => {
         if (lastLossAt !== undefined) lossTimes.set(this, lastLossAt);
         lastLossAt = undefined;
+        this.isOldServer = false;
         this.#setOutage(reconnecting(error));
         if (isClosedByServer(error)) this.#report(error);
       });
@@ -188,8 +204,15 @@ globalThis.ClusterActors = (() => {
 
     closed(error) {
       lossTimes.delete(this);
-      this.#setOutage(refused(error ?? new Error("The connection is closed.")));
+      this.isOldServer = false;
+      this.#setOutage(refused(withCode(error ?? new Error("The connection is closed."), "closed")));
       if (error) this.#report(error);
+    }
+
+    end() {
+      this.closed();
+      this.isEnded = true;
+      for (const stream of this.streams) stream.abandon(this.#outage.error);
     }
 
     // A denial is reported once, and stays the status until an attempt succeeds.
@@ -210,24 +233,28 @@ globalThis.ClusterActors = (() => {
     }
 
     #setOutage(outage) {
-      this.#outage = outage;
+      if (!this.isEnded) this.#outage = outage;
       this.changed();
     }
 
     // Each callback gets the error once, also if several streams share it.
     #report(error) {
-      const byCallback = new Map([...this.streams].map(stream => [stream.onError, stream]));
-      if (this.onError && !byCallback.has(this.onError)) report(this.onError, "the connection", error);
-      for (const stream of this.streams) stream.connectionFailed(error, byCallback.get(stream.onError) === stream);
+      if (this.isEnded) return;
+      const told = new Set();
+      const isUntold = callback => !told.has(callback) && told.add(callback);
+      for (const stream of this.streams) stream.connectionFailed(error, isUntold, this.#outage.status === "refused");
+      if (this.onError && isUntold(this.onError)) report(this.onError, "the connection", error);
     }
 
     #update() {
       this.#isUpdateDue = false;
       clearTimeout(this.#timer);
-      const { state } = this.#connection;
-      if (state === "Connected" || (state === "Connecting" && this.#outage.status === "refused")) this.#outage = reconnecting();
+      const state = this.isEnded ? "Disconnected" : this.#connection.state;
+      if (state === "Connected" || (state === "Connecting" && this.#outage.status === "refused" && !this.isManaged)) this.#outage = reconnecting();
       if (state === "Connected") {
         for (const stream of this.streams) stream.resume();
+      } else if (this.isEnded) {
+        for (const stream of this.streams) stream.abandon(this.#outage.error);
       } else if (this.streams.size + this.listeners.size > 0) {
         this.#timer = setTimeout(() => this.#update(), stateInterval);
 
@@ -235,19 +262,27 @@ globalThis.ClusterActors = (() => {
         if (state === "Disconnected") this.#timer.unref?.();
       }
 
-      const conditions = [...this.streams].map(stream => stream.condition);
-      const worst = state !== "Connected" ? this.#outage
-        : conditions.find(each => each.status === "refused") ?? conditions.find(each => each.error) ?? conditions.find(each => each !== live) ?? live;
-      for (const listener of this.listeners) listener(worst);
+      const outage = state === "Connected" ? undefined : this.#outage;
+      const conditions = [...this.streams].filter(stream => stream.isLasting).map(stream => stream.condition);
+      const worst = outage
+        ?? conditions.find(each => each.status === "refused") ?? conditions.find(each => each.error) ?? conditions.find(each => each !== live) ?? live;
+      for (const listener of this.listeners) listener(worst, outage);
     }
   }
 
   function watchStatus(connection, onStatus, { onError } = {}) {
     checkConnection(connection);
     if (typeof onStatus !== "function") throw new TypeError("The second argument must be a function.");
+    return listenToStatus(connection, undefined, { onStatus, onError });
+  }
+
+  // Reports the status of one stream, or without a stream that of all.
+  function listenToStatus(connection, stream, { onStatus, onError }) {
+    if (!onStatus) return () => {};
     const monitor = monitorOf(connection);
     let shown;
-    const listener = ({ status, error }) => {
+    const listener = (worst, outage) => {
+      const { status, error } = outage ?? stream?.condition ?? worst;
       if (status === shown?.status && error?.message === shown.error?.message) return;
       shown = { status, error };
       guard(onError ?? monitor.onError, "watchStatus", () => onStatus(status, error));
@@ -266,6 +301,9 @@ globalThis.ClusterActors = (() => {
 
   const otherHistory = "other-history";
 
+  // The server ends the message of a stream's error with its code.
+  const withStreamCode = error => withCode(error, / \(([\w.-]{1,64})\)$/.exec(error?.message)?.[1] ?? (isUnknownMethod(error) ? "not-offered" : undefined));
+
   // A page can open its stream before the one-way call that admits its user has arrived. So the first such refusal gets a second chance.
   const isForbidden = error => / \(forbidden\)$/.test(error?.message);
   const admissionDelay = 500;
@@ -277,28 +315,48 @@ globalThis.ClusterActors = (() => {
   // Keeps one stream open whenever there is a connection and its reader has room.
   class Stream {
     condition = reconnecting();
-    onError;
 
     #connection;
     #monitor;
     #method;
+    #onError;
     #reader;
     #phase = "waiting"; // for a connection. The others are "open", "paused" until the reader is idle, "delaying" and "stopped".
     #subscription;
     #timer;
     #failures = 0;
     #mayAwaitAdmission = true;
+    #stopStatus;
 
-    // The reader has open(), which returns the arguments, receive(item) and fail(error). It can have isFull() and isIdle(),
-    // and recover(error), which returns true if the next stream can be opened immediately. With mayBeSilent, it is live without an item.
-    constructor(connection, method, onError, reader) {
+    // The reader has open(), which returns the method and its arguments, receive(item) and fail(error). These members are optional:
+    // - isFull() and isIdle() pause the stream. With mayBeSilent, it is live without an item.
+    // - recover(error) returns true if the next stream can be opened immediately.
+    // - complete() takes the end of a stream that does not last. Such a stream is no part of the status.
+    // - connectionFailed(error, isUntold, isRefusal) replaces fail for the errors of the connection.
+    // - abandon(error) is called when the page has closed the connection for good.
+    constructor(connection, method, { onError, onStatus }, reader) {
       this.#connection = connection;
       this.#monitor = monitorOf(connection);
       this.#method = method;
       this.#reader = reader;
-      this.onError = onError;
+      this.#onError = onError;
+      this.#stopStatus = listenToStatus(connection, this, { onError, onStatus });
       this.#monitor.streams.add(this);
       this.#monitor.changed();
+    }
+
+    get isLasting() {
+      return !this.#reader.complete;
+    }
+
+    get isDelaying() {
+      return this.#phase === "delaying";
+    }
+
+    // Replaces the stream, or ends the pause after its failure.
+    reopen() {
+      this.#close("waiting");
+      this.resume();
     }
 
     resume() {
@@ -318,31 +376,41 @@ globalThis.ClusterActors = (() => {
         try {
           if (this.#subscription === subscription) handle(argument);
         } catch (error) {
-          this.#end(error?.code === otherHistory ? refused(error) : reconnecting(error));
+          this.#end(error?.code === otherHistory ? refused(error) : reconnecting(withCode(error, "failed")));
         }
       };
       whileOpen(() => {
-        subscription.source = this.#connection.stream(this.#method, ...this.#reader.open()).subscribe({
+        subscription.source = this.#connection.stream(...this.#reader.open()).subscribe({
           next: whileOpen(item => this.#receive(item)),
           error: whileOpen(error => {
             subscription.source = undefined;
-            this.#end(isUnexpected(error) || isOverloaded(error) ? reconnecting(error) : refused(error));
+            withStreamCode(error);
+            this.#end(isUnexpected(error) || isOverloaded(error) ? reconnecting(withCode(error, "failed")) : { status: "refused", error });
           }),
           complete: whileOpen(() => {
             subscription.source = undefined;
-            this.#end(reconnecting(new Error(`The server ended the stream of ${this.#method}.`)));
+            if (this.#reader.complete) this.#reader.complete();
+            else this.#end(reconnecting(new Error(`The server ended the stream of ${this.#method}.`)));
           }),
         });
       })();
     }
 
-    connectionFailed(error, mustReport) {
+    connectionFailed(error, isUntold, isRefusal) {
       this.#setCondition(reconnecting(error));
-      if (mustReport) this.#reader.fail(error);
+      if (this.#reader.connectionFailed) this.#reader.connectionFailed(error, isUntold, isRefusal);
+      else if (isUntold(this.#onError)) this.#reader.fail(error);
+    }
+
+    abandon(error) {
+      this.#close("stopped");
+      this.#monitor.streams.delete(this);
+      this.#reader.abandon?.(error);
     }
 
     stop() {
       this.#close("stopped");
+      this.#stopStatus();
       this.#monitor.streams.delete(this);
       this.#monitor.changed();
     }
@@ -361,19 +429,20 @@ globalThis.ClusterActors = (() => {
 
       // SignalR ends the streams of a lost connection just before it changes the state. That is not a failure of the stream.
       queueMicrotask(() => {
-        if (this.#phase === "stopped") return;
+        if (this.#phase !== "delaying") return;
         if (this.#connection.state !== "Connected") {
           this.#failures = 0;
           if (this.condition === live) this.#setCondition(reconnecting());
           this.#wait();
         } else if (this.#reader.recover?.(condition.error)) {
-          // An older server trims again while the reader waits, so only a series of refusals is delayed.
+          // A busy history is trimmed again while the reader waits, so only a series of refusals is delayed.
           this.#delay(this.#failures++ < 3 ? 0 : delayAfter(0));
         } else if (this.#mayAwaitAdmission && isForbidden(condition.error)) {
           this.#mayAwaitAdmission = false;
           if (this.condition === live) this.#setCondition(reconnecting());
           this.#delay(admissionDelay);
         } else {
+          withCode(condition.error, "refused");
           this.#setCondition(condition);
           this.#delay(delayAfter(this.#failures++) + (isOverloaded(condition.error) ? overloadDelay : 0));
           this.#reader.fail(condition.error);
@@ -433,7 +502,7 @@ globalThis.ClusterActors = (() => {
     },
   };
 
-  function watch(connection, method, args, onView, { onError } = {}) {
+  function watch(connection, method, args, onView, { onError, onStatus } = {}) {
     checkArguments(connection, args, onView);
     let view, undrawn, isDrawing = false, isStopped = false;
 
@@ -449,10 +518,10 @@ globalThis.ClusterActors = (() => {
       });
     }
 
-    const stream = new Stream(connection, method, onError, {
+    const stream = new Stream(connection, method, { onError, onStatus }, {
       open() {
         view = undefined;
-        return args;
+        return [method, ...args];
       },
       receive(item) {
         // With MessagePack, the patch is a JSON text inside an object.
@@ -485,7 +554,7 @@ globalThis.ClusterActors = (() => {
     return { number: Number(number), kind: changeKinds[kind] ?? String(kind).toLowerCase(), value, historyId: historyid, roomTag: roomtag };
   }
 
-  function follow(connection, method, args, onValue, { after = 0, last, onReplaced, onErased, onTrimmed, onError } = {}) {
+  function follow(connection, method, args, onValue, { after = 0, last, onReplaced, onErased, onTrimmed, onError, onStatus } = {}) {
     checkArguments(connection, args, onValue);
     if (!Number.isSafeInteger(after) || after < 0) throw new TypeError(`"after" must be a whole number from 0, but is ${JSON.stringify(after)}.`);
     if (last !== undefined && !(Number.isInteger(last) && last >= 1 && last <= maxLast))
@@ -543,11 +612,11 @@ globalThis.ClusterActors = (() => {
     }
 
     const fail = error => enqueue(() => report(onError, method, error));
-    const stream = new Stream(connection, method, onError, {
+    const stream = new Stream(connection, method, { onError, onStatus }, {
       mayBeSilent: true,
       isFull: () => backlog.length - waitingEdits >= maxBacklog,
       isIdle: () => !isCalling,
-      open: () => [...args, position],
+      open: () => [method, ...args, position],
       receive(item) {
         const { number, kind, value, historyId, roomTag } = parseChange(item, method);
         if (historyId) enterHistory(historyId, roomTag);
@@ -574,8 +643,8 @@ globalThis.ClusterActors = (() => {
         // The callback learns that the history has begun again.
         if (onTrimmed && first <= position) history = undefined;
 
-        // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
-        position = position === 0 ? first - 1 : 0;
+        // A busy history soon trims that entry too, so the server chooses the oldest one.
+        position = 0;
         edits = new Map();
         if (onTrimmed) enqueue(() => onTrimmed(first));
         else fail(error);
@@ -596,6 +665,9 @@ globalThis.ClusterActors = (() => {
   const defaultCommandTimeout = 120000, maxCommandTimeout = 12 * 3600000;
   const maxCommandsInFlight = 32, maxCommands = 10000;
 
+  // Further places are only for the first call of each room, so that the calls to a lost room cannot take them all. The hub has the same limit.
+  const maxCallsInFlight = 64;
+
   // An unexpected exception may come from an instance that is stopping. One that keeps coming is a bug, and must not hold up the others.
   const maxFaults = 4;
 
@@ -608,11 +680,8 @@ globalThis.ClusterActors = (() => {
     commandError(`${method}: an argument cannot be serialized. ${cause?.message ?? cause}`, "invalid-argument", mayHaveHappened, cause);
 
   // A refusal is a prefix, the application's reason, and an ending with its code.
-  // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
-  const refusalPrefix = new RegExp(
-    "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
-    + "|unexpected error occurred invoking '[^']*' on the server)\\. HubException: ");
-  const refusalParts = /^(?<reason>.*?)(?<ending> \((?<code>[\w.-]{1,64})?(?:; may have happened)?\))?$/s;
+  const refusalPrefix = /^An (?:error occurred invoking the command|unexpected error occurred invoking '[^']*' on the server)\. HubException: /;
+  const refusalParts = /^(?<reason>.*?)(?: \((?<code>[\w.-]{1,64})?(?:; may have happened)?\))?$/s;
   const noResult = "The room has given no result. (outcome-unknown)";
 
   // Any error that begins like this proves that its attempt has changed nothing.
@@ -627,7 +696,7 @@ globalThis.ClusterActors = (() => {
   const noOutcome = { kind: "no outcome" };
 
   // Tells what the error of an invocation means for its command. The .NET client has the same rules, and both pass command-histories.json.
-  function failureOf(error, connection, isOldServer) {
+  function failureOf(error, connection) {
     if (!(error instanceof Error)) return noOutcome;
     const prefix = refusalPrefix.exec(error.message);
     const text = error.message.slice(prefix?.[0].length);
@@ -636,9 +705,9 @@ globalThis.ClusterActors = (() => {
     if (isUnexpected(error) || isUnreadable(error)) return { kind: "fault", hasProof };
     if (!prefix && (connection.state !== "Connected" || isClosedByServer(error))) return noOutcome;
 
-    // A room's refusal has no prefix in version 0.10, but it always has the ending. Any other error may be that of a request of the transport.
-    const { reason, ending, code } = refusalParts.exec(text).groups;
-    if (!prefix && !isNotInvoked(error) && !(isOldServer && ending && error.constructor === Error)) return noOutcome;
+    // Any other error may be that of a request of the transport.
+    if (!prefix && !isNotInvoked(error)) return noOutcome;
+    const { reason, code } = refusalParts.exec(text).groups;
     return { kind: "refusal", reason, code, hasProof: hasProof || isNotInvoked(error) };
   }
 
@@ -651,7 +720,8 @@ globalThis.ClusterActors = (() => {
   // SignalR names no cause for these two failures, unless detailed errors are on.
   function withAdvice(reason) {
     if (reason.endsWith(" due to an error on the server.")) return `${reason} Check that the hub method takes these arguments, and then a string for the key.`;
-    if (reason.endsWith("Connection closed with an error.")) return `${reason} Check that the arguments fit the hub's MaximumReceiveMessageSize, and see the server's log.`;
+    if (reason.endsWith("Connection closed with an error."))
+      return `${reason} Check that the arguments fit the hub's MaximumReceiveMessageSize, and see the server's log.`;
     return reason;
   }
 
@@ -677,7 +747,7 @@ globalThis.ClusterActors = (() => {
   }
 
   // Asks the server for the user of each connection, so that a command can name the one who has given it.
-  // The server replies with a tag in a stream that lasts as long as the connection. One that does not know the stream has no tags.
+  // The server replies with a tag in a stream that lasts as long as the connection. One without rooms refuses the stream, and has no tags.
   class Logins {
     #connection;
     #login = {};
@@ -724,15 +794,28 @@ globalThis.ClusterActors = (() => {
     }
   }
 
-  // Sends the commands of one connection in order, and repeats them until each has an outcome. No further one is sent during a repeat.
-  // A key names this queue, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+  const callMethod = "ClusterActors.Call", orderedCallMethod = "ClusterActors.CallInOrder";
+
+  // SignalR runs one invocation of a connection at a time, except those that upload a stream. This stream has no items.
+  const emptyUpload = { subscribe: () => ({ dispose() {} }) };
+
+  // Commands that are sent in order: those of the function "command", or the calls to one room.
+  // A key names the lane, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+  const newLane = () => ({ page: randomName(), lastNumber: 0, order: new CallOrder() });
+
+  // Sends the commands of one connection, and repeats them until each has an outcome.
   class CommandQueue {
     #connection;
     #monitor;
     #logins;
-    #page = Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
-    #commands = new Set();
-    #lastNumber = 0;
+    #commands = newLane();
+    #busyRooms = new Set();
+    #count = 0;
+    #callsInFlight = 0;
+
+    // A call that is too large fails all calls of its connection. Those are then repeated one at a time, so that only it is given up.
+    #isSuspectInFlight = false;
+
     #listener = () => this.#sendDue();
 
     constructor(connection) {
@@ -741,20 +824,26 @@ globalThis.ClusterActors = (() => {
       this.#logins = loginsOf(connection);
     }
 
-    async run(method, args, timeout, signal) {
-      if (this.#commands.size >= maxCommands) {
+    // Throws unless there is space for another command.
+    admit() {
+      if (this.#count >= maxCommands)
         throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
-      }
+    }
 
+    // A call to a room has a lane and onSend, and resolves with its value and its version.
+    async run({ method, args, timeout, signal, lane = this.#commands, onSend }) {
       // The phases are "waiting", "sent" and "delaying". The deadline is on the clock of the day, which goes on while the device sleeps.
       // Doubts are the attempts that are in flight, or have ended without a proof that they have changed nothing.
-      const entry = { method, args, number: ++this.#lastNumber, deadline: Date.now() + timeout, phase: "waiting", attempts: 0, doubts: 0, faults: 0 };
+      const deadline = Date.now() + timeout;
+      const entry = { method, args, lane, onSend, number: ++lane.lastNumber, deadline, phase: "waiting", attempts: 0, doubts: 0, faults: 0 };
       entry.login = this.#logins.current();
       const result = new Promise((resolve, reject) => Object.assign(entry, { resolve, reject }));
       const timer = setTimeout(() => this.#giveUp(entry), timeout);
       const abort = () => this.#fail(entry, abortError(signal.reason, entry.doubts > 0));
       signal?.addEventListener("abort", abort);
-      this.#commands.add(entry);
+      lane.order.calls.add(entry);
+      if (lane !== this.#commands) this.#busyRooms.add(lane);
+      this.#count++;
       this.#monitor.listeners.add(this.#listener);
       this.#monitor.changed();
       this.#sendDue();
@@ -768,40 +857,107 @@ globalThis.ClusterActors = (() => {
     }
 
     #sendDue() {
-      let oldest, count = 0;
+      if (this.#monitor.isEnded) return this.#failAll();
       this.#logins.current();
-      for (const entry of this.#commands) {
+      this.#sendCommands();
+      for (const lane of this.#busyRooms) {
+        if (this.#connection.state !== "Connected" || this.#callsInFlight >= maxCallsInFlight) return;
+        this.#sendCalls(lane.order);
+      }
+    }
+
+    // The hub runs these in the order of their arrival. No further one is sent during a repeat.
+    #sendCommands() {
+      let count = 0;
+      for (const entry of this.#commands.order.calls) {
         if (this.#connection.state !== "Connected" || entry.login.tag === undefined || ++count > maxCommandsInFlight) return;
-        oldest ??= entry.number;
-        if (entry.phase === "waiting") this.#send(entry, oldest);
+        if (entry.phase === "waiting") this.#send(entry, () => this.#connection.invoke(entry.method, ...entry.args, entry.key ??= this.#keyOf(entry)));
         if (entry.phase === "delaying" || entry.attempts > 1) return;
       }
     }
 
-    async #send(entry, oldest) {
+    #sendCalls(order) {
+      for (let next; (next = order.next());) {
+        const { call, previous } = next;
+        const mayFollow = !this.#monitor.isOldServer && !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
+        if (call.login.tag === undefined || (previous && !mayFollow) || (call.isSuspect && this.#isSuspectInFlight)) return;
+        order.sent(call);
+        call.follows = previous !== undefined;
+        this.#send(call, () => this.#invokeCall(call));
+      }
+    }
+
+    // Each attempt names the oldest call anew, so that the room refuses a late copy of one that the page has given up.
+    #invokeCall(call) {
+      const { isSuspect } = call;
+      const args = [...call.args, this.#keyOf(call)];
+      call.isOrdered = !this.#monitor.isOldServer;
+      call.onSend();
+      const reply = call.isOrdered
+        ? this.#connection.invoke(orderedCallMethod, ...args, call.follows, emptyUpload)
+        : this.#connection.invoke(callMethod, ...args);
+      const end = () => {
+        this.#callsInFlight--;
+        if (isSuspect) this.#isSuspectInFlight = false;
+        this.#monitor.changed();
+      };
+      this.#callsInFlight++;
+      if (isSuspect) this.#isSuspectInFlight = true;
+      reply.then(end, end);
+      return reply;
+    }
+
+    #keyOf({ lane, login, number }) {
+      const [oldest] = lane.order.calls;
+      return `command(${lane.page}${login.tag && `-user-${login.tag}`},${number},${oldest.number})`;
+    }
+
+    async #send(entry, invoke) {
       if (Date.now() >= entry.deadline) return this.#giveUp(entry);
       entry.phase = "sent";
       entry.attempts++;
       entry.doubts++;
-      entry.key ??= `command(${this.#page}${entry.login.tag && `-user-${entry.login.tag}`},${entry.number},${oldest})`;
       let hasFailedAtOnce;
       try {
-        const reply = this.#connection.invoke(entry.method, ...entry.args, entry.key);
+        const reply = invoke();
         hasFailedAtOnce = Promise.race([reply, undefined]).then(() => false, () => true);
-        entry.resolve(await reply);
+        const value = await reply;
+        entry.resolve(entry.isOrdered === false ? { value } : value);
         this.#remove(entry);
       } catch (error) {
+        if (entry.isOrdered && isUnknownMethod(error)) return this.#fallBack(entry);
         entry.lastError = error;
-        const failure = failureOf(error, this.#connection, entry.login.tag === "");
+        entry.isSuspect ||= error instanceof Error && isUnreadable(error);
+        const failure = failureOf(error, this.#connection);
         if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.doubts > 1, error));
         else this.#endUnlessRepeatable(entry, failure);
-        if (!this.#commands.has(entry)) return;
+        if (!entry.lane.order.calls.has(entry)) return;
+
+        // A call behind another one waits for that, and needs no pause of its own.
+        if (entry.follows) return this.#repeatNow(entry);
         entry.phase = "delaying";
         entry.delay = setTimeout(() => {
           entry.phase = "waiting";
           this.#monitor.changed();
         }, delayAfter(entry.attempts - 1));
       }
+    }
+
+    #fallBack(entry) {
+      if (this.#connection.state === "Connected") this.#monitor.isOldServer = true;
+      entry.doubts--;
+      this.#repeatNow(entry);
+    }
+
+    #repeatNow(entry) {
+      entry.attempts--;
+      entry.phase = "waiting";
+      this.#monitor.changed();
+    }
+
+    #failAll() {
+      for (const entry of [this.#commands, ...this.#busyRooms].flatMap(lane => [...lane.order.calls]))
+        this.#fail(entry, commandError(`${entry.method}: the page has closed the connection.`, "closed", entry.doubts > 0));
     }
 
     #endUnlessRepeatable(entry, failure) {
@@ -829,35 +985,47 @@ globalThis.ClusterActors = (() => {
     }
 
     #remove(entry) {
-      this.#commands.delete(entry);
-      if (this.#commands.size === 0) this.#monitor.listeners.delete(this.#listener);
+      const { calls } = entry.lane.order;
+      if (!calls.delete(entry)) return;
+      if (calls.size === 0) this.#busyRooms.delete(entry.lane);
+      if (--this.#count === 0) this.#monitor.listeners.delete(this.#listener);
       this.#monitor.changed();
     }
   }
 
   // Node.js 18 and React Native have no global crypto.
   const randomWord = () => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
+  const randomName = () => Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
 
   async function command(connection, method, args = [], options) {
+    const prepared = prepareCommand(connection, method, args, options);
+    return queueOf(connection).run(prepared);
+  }
+
+  function queueOf(connection) {
+    if (!commandQueues.has(connection)) commandQueues.set(connection, new CommandQueue(connection));
+    return commandQueues.get(connection);
+  }
+
+  // Checks a command. A repeat must have the same arguments, also if the page changes its objects meanwhile, so it copies them.
+  function prepareCommand(connection, method, args, options) {
     const { timeout = defaultCommandTimeout, signal } = options ?? {};
     try {
       checkCommand(connection, method, args, timeout);
     } catch (error) {
-      throw Object.assign(error, { mayHaveHappened: false });
+      throw asInvalidArgument(error);
     }
     if (signal?.aborted) throw abortError(signal.reason, false);
-
-    // A repeat must have the same arguments, also if the page changes its objects meanwhile.
-    let snapshot;
+    queueOf(connection).admit();
     try {
       args.forEach((argument, index) => checkValue(argument, typeof argument === "object" ? "$" : `Argument ${index + 1}`, 0));
-      snapshot = snapshotOf(args);
+      return { method, args: snapshotOf(args), timeout, signal };
     } catch (error) {
       throw unserializable(method, false, error);
     }
-    if (!commandQueues.has(connection)) commandQueues.set(connection, new CommandQueue(connection));
-    return commandQueues.get(connection).run(method, snapshot, timeout, signal);
   }
+
+  const asInvalidArgument = error => Object.assign(error, { code: "invalid-argument", mayHaveHappened: false });
 
   function checkCommand(connection, method, args, timeout) {
     checkConnection(connection);
@@ -890,35 +1058,559 @@ globalThis.ClusterActors = (() => {
     return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, snapshotOf(member)]));
   }
 
+  // Pure state. This section has no timers, no I/O and no other dependency, so its specs run it alone.
+
+  // Decides which call to a room may be sent. The hub runs a call that "follows" only if the one before it on the connection has had an outcome.
+  // So calls take effect in their order, although several are in flight.
+  class CallOrder {
+    // The calls without an outcome, oldest first. Each has a phase: "waiting", "sent" or "delaying".
+    calls = new Set();
+
+    #lastSent;
+
+    // Returns the call that may be sent now, and the one that it follows.
+    next() {
+      let previous;
+      for (const call of this.calls) {
+        if (call.phase === "waiting") return !previous || previous === this.#lastSent ? { call, previous } : undefined;
+        if (call.phase !== "sent") return undefined;
+        previous = call;
+      }
+      return undefined;
+    }
+
+    sent(call) {
+      this.#lastSent = call;
+    }
+  }
+
+  // A view has a call's save, lacks it, or may have it.
+  const has = 1, lacks = 2, mayHave = 3;
+
+  const maxHeldViews = 100;
+
+  // Decides what a page shows of one room: a real view, with the optimistic changes of the calls that this view lacks.
+  //
+  // A version has an epoch, which names one run of the room, and a count of the calls in that run. Versions of two epochs cannot be compared.
+  // But the first view of a stream has every save from before the stream was opened. A view that may have an optimistic call is held back.
+  class ViewState {
+    // The view for the page; undefined while there is none.
+    shown;
+
+    // The number of the newest stream.
+    stream = 0;
+
+    #base;
+    #held = [];
+    #arrivals = 0;
+    #calls = new Set();
+    #lastCall = 0;
+    #lastReply;
+    #apply;
+
+    // The function applies a call's change to a view. It returns undefined if that has failed.
+    constructor(apply) {
+      this.#apply = apply;
+    }
+
+    // The real view that a newer one waits behind; undefined if none waits.
+    get heldBehind() {
+      return this.#held.length > 0 ? this.#base?.number ?? 0 : undefined;
+    }
+
+    // Whether only a new stream can tell if the view has a call.
+    get needsNewStream() {
+      const newest = this.#held.at(-1) ?? this.#base;
+      if (newest?.stream !== this.stream) return false;
+      return [...this.#calls].some(call => call.reply && this.#compare(newest, call) === mayHave && call.reply.version?.epoch !== newest.version?.epoch);
+    }
+
+    // Returns a new call, which can have an optimistic change.
+    made(change) {
+      const call = { number: ++this.#lastCall, change, after: this.#lastReply, isShown: false };
+      if (change) this.#settle(this.#calls.add(call));
+      return call;
+    }
+
+    sent(call) {
+      call.sentAfter ??= this.#arrivals;
+    }
+
+    // The version of a stored reply can be later than that of its save. Otherwise it is exact, and all later calls are after it.
+    answered(call, version) {
+      call.reply = { version, stream: this.stream };
+      this.#lastReply = version;
+      for (const later of version?.isExact ? this.#calls : []) {
+        if (later.number > call.number) later.after = version;
+      }
+      this.#settle(this.#calls.add(call));
+    }
+
+    // Forgets a call that has failed, or for which no view is expected any more.
+    remove(call) {
+      if (this.#calls.delete(call)) this.#settle();
+    }
+
+    opened() {
+      this.stream++;
+    }
+
+    received(view, version) {
+      this.#held.push({ view, version, stream: this.stream, number: ++this.#arrivals });
+      if (this.#held.length > maxHeldViews) this.#held.shift();
+      this.#settle();
+    }
+
+    // Forgets all views, as after a refusal.
+    clear() {
+      [this.#base, this.#held] = [undefined, []];
+      this.#settle();
+    }
+
+    // Whether a view that is held back has a call.
+    holds(call) {
+      return this.#held.some(each => this.#compare(each, call) === has);
+    }
+
+    // Shows the newest view, and gives up the changes that it may have.
+    stopHolding() {
+      for (const call of this.#held.length > 0 ? this.#calls : []) {
+        if (this.#compare(this.#held.at(-1), call) === mayHave) call.change = undefined;
+      }
+      this.#settle();
+    }
+
+    #compare({ version, stream, number }, { sentAfter, reply, after }) {
+      if (sentAfter === undefined || number <= sentAfter) return lacks;
+      if (reply) {
+        // Version 0.16 sends no versions. This guess can be early, but never shows a change twice.
+        if (!reply.version || !version || stream > reply.stream) return has;
+        if (version.epoch === reply.version.epoch && version.count >= reply.version.count) return has;
+        if (version.epoch === reply.version.epoch && reply.version.isExact) return lacks;
+      }
+      return after && version?.epoch === after.epoch && version.count <= after.count ? lacks : mayHave;
+    }
+
+    #isCertain(view) {
+      for (const call of this.#calls) {
+        if (call.change && this.#compare(view, call) === mayHave) return false;
+      }
+      return true;
+    }
+
+    #settle() {
+      let count = this.#held.length;
+      while (count > 0 && !this.#isCertain(this.#held[count - 1])) count--;
+      this.#base = this.#held.splice(0, count).at(-1) ?? this.#base;
+      let view = this.#base?.view;
+      for (const call of this.#base ? this.#calls : []) {
+        if (call.reply && this.#compare(this.#base, call) === has) {
+          call.isShown = true;
+          this.#calls.delete(call);
+        } else if (call.change) {
+          if (call.input !== view) [call.input, call.output] = [view, this.#apply(call.change, view)];
+          if (call.output === undefined) call.change = undefined;
+          else view = call.output;
+        }
+      }
+      this.shown = view;
+    }
+  }
+
+  // End of the pure state.
+
+  // The view of an offered room
+
+  // How long a call waits for its view after its reply, and for a callback that may itself be waiting for that call.
+  const viewTimeout = 10000, callbackTimeout = 1000;
+
+  // How long views wait for the reply to an optimistic call. It is longer than serverTimeout, so that a lost connection is noticed first.
+  const holdTimeout = 30000;
+
+  const noView = Object.freeze({ view: undefined, error: undefined });
+
+  const versionOf = ({ epoch, version, isStored }) => epoch === undefined ? undefined : { epoch, count: version, isExact: !isStored };
+
+  // Gives all watches of one room their views from one stream, and lets the room's calls wait for them.
+  class LiveView {
+    // The view and the error for a store. Its revision rises with each change.
+    snapshot = noView;
+
+    #revision = 0;
+    #connection;
+    #name;
+    #args;
+    #state = new ViewState((change, view) => this.#applyChange(change, view));
+    #stream;
+    #error;
+    #watches = new Set();
+    #waits = new Set();
+    #hold = {};
+
+    constructor(connection, type, id) {
+      this.#connection = connection;
+      this.#name = `${type}.watch`;
+      this.#args = [type, id];
+    }
+
+    // A store's listener is called at each change of the snapshot, and gets no errors.
+    watch(callback, { onError, onStatus }, isStore) {
+      const watch = { callback, onError, isStore, revision: 0, given: noView, run: undefined };
+      watch.draw = () => this.#draw(watch);
+      this.#watches.add(watch);
+      this.#stream ??= new Stream(this.#connection, this.#name, {}, this.#newReader());
+      this.#stream.resume();
+      const stopStatus = listenToStatus(this.#connection, this.#stream, { onError, onStatus });
+      const error = this.#error;
+      queueMicrotask(() => {
+        watch.draw();
+        if (error && !isStore && this.#watches.has(watch)) report(onError, this.#name, error);
+      });
+      return () => {
+        stopStatus();
+        this.#watches.delete(watch);
+
+        // React's strict mode subscribes again at once.
+        queueMicrotask(() => this.#watches.size === 0 ? this.#stop() : this.#endWaits());
+      };
+    }
+
+    // Makes a call with the function "send", which takes a callback for each attempt.
+    async call(send, optimistic) {
+      const runs = new Map([...this.#watches].filter(watch => watch.run).map(({ run }) => [run, run.isCalling]));
+      const call = this.#state.made(optimistic);
+      const replied = send(() => this.#state.sent(call));
+      if (optimistic) this.#show(true);
+      let reply;
+      try {
+        reply = await replied;
+      } catch (error) {
+        this.#state.remove(call);
+        this.#show(true);
+        throw error;
+      }
+      this.#state.answered(call, versionOf(reply));
+      await new Promise(resolve => this.#wait(call, runs, resolve));
+      return reply.value;
+    }
+
+    #newReader() {
+      const monitor = monitorOf(this.#connection);
+      let view, hasVersions;
+      return {
+        open: () => {
+          [view, hasVersions] = [undefined, !monitor.isOldServer];
+          this.#state.opened();
+          this.#restartHold();
+          return [hasVersions ? "ClusterActors.WatchVersions" : "ClusterActors.Watch", ...this.#args, ...hasVersions ? [true] : []];
+        },
+        receive: item => {
+          view = applyPatch(view, item?.patch ?? item);
+          this.#error = undefined;
+          this.#state.received(view, versionOf(item));
+          this.#show();
+        },
+        recover: error => hasVersions && isUnknownMethod(error) && (monitor.isOldServer = true),
+        fail: error => {
+          if (this.#stream.condition.status === "refused") this.#state.clear();
+
+          // A call may have ended the cause, so it waits for a stream from after its reply.
+          for (const wait of this.#waits) {
+            if (wait.call.reply.stream < this.#state.stream) this.#endWait(wait);
+          }
+          this.#setError(error);
+          this.#report(error);
+          if (this.#waits.size > 0) this.#stream.reopen();
+        },
+        connectionFailed: (error, isUntold, isRefusal) => {
+          if (isRefusal) this.#setError(error);
+          this.#report(error, isUntold);
+        },
+        abandon: () => this.#stop(),
+      };
+    }
+
+    #stop() {
+      this.#stream?.stop();
+      this.#stream = undefined;
+      for (const wait of this.#waits) this.#endWait(wait);
+      if (this.#watches.size > 0) return clearTimeout(this.#hold.timer);
+      this.#error = undefined;
+      this.#state.clear();
+      this.#show();
+    }
+
+    #setError(error) {
+      if (error?.message !== this.#error?.message) this.#error = error;
+      this.#show(true);
+    }
+
+    #report(error, isUntold = () => true) {
+      for (const { onError, isStore } of [...this.#watches]) {
+        if (!isStore && isUntold(onError)) report(onError, this.#name, error);
+      }
+    }
+
+    // The state is in the middle of a step, so the callbacks are called afterwards.
+    #applyChange(change, view) {
+      try {
+        const changed = change(view);
+        if (changed === undefined || typeof changed?.then === "function")
+          throw new TypeError("An optimistic function must return the new view, and cannot be async.");
+        return frozenCopy(changed);
+      } catch (error) {
+        queueMicrotask(() => [...this.#watches].some(watch => !watch.isStore) ? this.#report(error) : report(undefined, "an optimistic function", error));
+        return undefined;
+      }
+    }
+
+    // Passes on what the state has decided. The page's own actions do not wait for the painter.
+    #show(isUrgent) {
+      const { shown: view, heldBehind } = this.#state;
+      if (view !== this.snapshot.view || this.#error !== this.snapshot.error) {
+        this.snapshot = view === undefined && !this.#error ? noView : Object.freeze({ view, error: this.#error });
+        this.#revision++;
+      }
+      if (heldBehind !== this.#hold.behind) this.#restartHold();
+      for (const wait of this.#waits) {
+        if (wait.call.isShown) wait.revision ??= this.#revision;
+      }
+      for (const watch of [...this.#watches].filter(each => each.revision < this.#revision)) {
+        if (isUrgent) watch.draw();
+        else painter.request(watch.draw);
+      }
+      this.#endWaits();
+      if (this.#state.needsNewStream) this.#stream?.reopen();
+    }
+
+    #restartHold() {
+      clearTimeout(this.#hold.timer);
+      const behind = this.#state.heldBehind;
+      const expire = () => {
+        if (this.#connection.state === "Connected") this.#state.stopHolding();
+        this.#show();
+      };
+      this.#hold = { behind, timer: behind === undefined ? undefined : setTimeout(expire, holdTimeout) };
+    }
+
+    // A run is one call of a watch's callback, until its promise has ended.
+    #draw(watch) {
+      while (!watch.run && watch.revision < this.#revision && this.#watches.has(watch)) {
+        const { snapshot } = this;
+        const isNews = watch.isStore ? snapshot !== watch.given : snapshot.view !== undefined && snapshot.view !== watch.given.view;
+        [watch.given, watch.revision] = [snapshot, this.#revision];
+        if (!isNews) break;
+        const run = watch.run = { isCalling: true };
+        const running = guard(watch.onError, this.#name, () => watch.isStore ? void watch.callback() : watch.callback(snapshot.view));
+        run.isCalling = false;
+        if (!running) watch.run = undefined;
+        running?.then(() => {
+          watch.run = undefined;
+          painter.request(watch.draw);
+        });
+      }
+      this.#endWaits();
+    }
+
+    // The runs were going on when the call was made. Each has true if it has made the call, and otherwise it may have.
+    #wait(call, runs, resolve) {
+      const { version } = call.reply;
+      const wait = { call, runs, resolve, timers: [] };
+      this.#waits.add(wait);
+      if (!this.#stream || (!version && !call.change)) this.#endWait(wait);
+      else if (version && this.#stream.isDelaying) this.#stream.reopen();
+      this.#show();
+
+      // Without a version, only an optimistic change waits for the next view.
+      if (!version) resolve();
+      if (!this.#waits.has(wait)) return;
+      const expire = () => {
+        if (this.#state.holds(call)) this.#state.stopHolding();
+        this.#endWait(wait);
+        this.#show(true);
+      };
+      const skipRuns = () => {
+        for (const run of runs.keys()) runs.set(run, true);
+        this.#endWaits();
+      };
+      wait.timers = [setTimeout(expire, viewTimeout), runs.size > 0 ? setTimeout(skipRuns, callbackTimeout) : undefined];
+    }
+
+    #endWaits() {
+      for (const wait of this.#waits) {
+        if (wait.revision !== undefined && [...this.#watches].every(watch => watch.revision >= wait.revision || wait.runs.get(watch.run))) this.#endWait(wait);
+      }
+    }
+
+    // A change with a version stays until a view has it, because it has happened.
+    #endWait(wait) {
+      const { call } = wait;
+      this.#waits.delete(wait);
+      wait.timers.forEach(clearTimeout);
+      if (!call.change || !call.reply.version || !this.#stream || this.#state.shown === undefined) this.#state.remove(call);
+      wait.resolve();
+    }
+  }
+
+  // Freezes what an optimistic function has returned. It copies the new parts, because they can be objects that the page still changes.
+  function frozenCopy(node) {
+    if (Object.isFrozen(node) || !(Array.isArray(node) || node.constructor === Object)) return node;
+    if (Array.isArray(node)) return Object.freeze(node.map(frozenCopy));
+    return Object.freeze(Object.fromEntries(Object.entries(node).map(([name, member]) => [name, frozenCopy(member)])));
+  }
+
+  // Presence and older entries
+
+  function presence(connection, type, id, onUsers, { onError, onStatus } = {}) {
+    const name = `${type}.presence`;
+    let users;
+    const stream = new Stream(connection, name, { onError, onStatus }, {
+      open() {
+        users = new Set();
+        return ["ClusterActors.Presence", type, id];
+      },
+      receive({ joined, left }) {
+        for (const user of left) users.delete(user);
+        for (const user of joined) users.add(user);
+        guard(onError, name, () => onUsers(Object.freeze([...users].sort())));
+      },
+      fail: error => report(onError, name, error),
+    });
+    stream.resume();
+    return () => stream.stop();
+  }
+
+  // A read changes nothing, so it is simply repeated. The server sends the newest entry first.
+  async function older(connection, type, id, { before = null, limit = 50, timeout = defaultCommandTimeout, signal } = {}) {
+    const name = `${type}.older`;
+    if (before !== null && !(Number.isSafeInteger(before) && before >= 0))
+      throw asInvalidArgument(new TypeError(`"before" must be a whole number from 0, but is ${JSON.stringify(before)}.`));
+    if (!(Number.isInteger(limit) && limit >= 1 && limit <= maxLast))
+      throw asInvalidArgument(new TypeError(`"limit" must be a whole number from 1 to ${maxLast}, but is ${JSON.stringify(limit)}.`));
+    if (signal?.aborted) throw signal.reason;
+    let entries, stream, timer, abort, faults = 0;
+    try {
+      return await new Promise((resolve, reject) => {
+        timer = setTimeout(() => reject(commandError(`${name}: the server was not available.`, "unavailable", false, stream.condition.error)), timeout);
+        signal?.addEventListener("abort", abort = () => reject(signal.reason));
+        stream = new Stream(connection, name, {}, {
+          open() {
+            entries = [];
+            return ["ClusterActors.Older", type, id, before, limit];
+          },
+          receive(item) {
+            const { number, value } = parseChange(item, name);
+            entries.push({ number, value });
+          },
+          complete: () => resolve(entries.reverse()),
+          fail(error) {
+            const passes = error.code === "unavailable" || error.code === "overloaded";
+            if (stream.condition.status === "refused" || (!passes && ++faults >= maxFaults)) reject(error);
+          },
+          connectionFailed: (error, _, isRefusal) => isRefusal && reject(error),
+          abandon: reject,
+        });
+        stream.resume();
+      });
+    } finally {
+      stream.stop();
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
   // The rooms of a hub that the server maps with MapRoomHub
 
-  const callMethod = "ClusterActors.Call";
+  function connectRooms(url, { onError, signalR = globalThis.signalR, ...options } = {}) {
+    if (typeof signalR?.HubConnectionBuilder !== "function")
+      throw new Error("connectRooms needs Microsoft's SignalR client. Install @microsoft/signalr, or load /clusteractors/signalr.js first.");
+    const connection = new signalR.HubConnectionBuilder().withUrl(url, withConnectTimeout(options)).withAutomaticReconnect(retryForever).build();
+    const monitor = Object.assign(monitorOf(connection), { onError, isManaged: true });
+    const closing = new AbortController();
+    let timer;
+
+    // A denial can end, as when the user signs in. It is tried again, like one after a reconnect.
+    const start = () => startWithRetry(connection, { onError, signal: closing.signal }).catch(() => {
+      if (!closing.signal.aborted) timer = setTimeout(start, maxWindow);
+    });
+    start();
+    return {
+      ...roomsOf(connection),
+      connection,
+      close() {
+        closing.abort();
+        clearTimeout(timer);
+        monitor.end();
+        return connection.stop();
+      },
+    };
+  }
+
+  const roomClients = new WeakMap();
 
   function roomsOf(connection) {
     checkConnection(connection);
-    return { get: (type, id = null) => roomOf(connection, type, id) };
+    if (!roomClients.has(connection)) roomClients.set(connection, { get: roomCacheOf(connection), status: statusStoreOf(connection) });
+    return roomClients.get(connection);
+  }
+
+  // A room that nothing uses any more is collected, where the runtime allows that.
+  function roomCacheOf(connection) {
+    const rooms = new Map();
+    const registry = globalThis.FinalizationRegistry && new FinalizationRegistry(key => rooms.get(key)?.deref() || rooms.delete(key));
+    return (type, id = null) => {
+      if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
+      if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
+      const key = JSON.stringify([type, id]);
+      const known = rooms.get(key)?.deref();
+      if (known) return known;
+      const room = roomOf(connection, type, id);
+      rooms.set(key, registry ? new WeakRef(room) : { deref: () => room });
+      registry?.register(room, key);
+      return room;
+    };
+  }
+
+  function statusStoreOf(connection) {
+    let snapshot = Object.freeze(reconnecting());
+    return {
+      get: () => snapshot,
+      subscribe: listener => watchStatus(connection, (status, error) => {
+        if (status !== snapshot.status || error?.message !== snapshot.error?.message) snapshot = Object.freeze({ status, error });
+        listener();
+      }),
+    };
   }
 
   function roomOf(connection, type, id) {
-    if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
-    if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
+    const view = new LiveView(connection, type, id);
+    const lane = newLane();
     const checked = callback => {
       if (typeof callback !== "function") throw new TypeError("The first argument must be a function.");
       return callback;
     };
-    return {
-      watch: (onView, options) => watch(connection, "ClusterActors.Watch", [type, id], checked(onView), options),
+    const room = {
+      watch: (onView, options = {}) => view.watch(checked(onView), options, false),
+      view: { get: () => view.snapshot, subscribe: listener => view.watch(checked(listener), {}, true) },
       follow: (onEntry, options) => follow(connection, "ClusterActors.Follow", [type, id], checked(onEntry), options),
+      older: options => older(connection, type, id, options),
+      presence: (onUsers, options) => presence(connection, type, id, checked(onUsers), options),
       async call(name, input = {}, options) {
-        if (typeof name !== "string") throw Object.assign(new TypeError("The first argument must be the name of a call."), { mayHaveHappened: false });
+        const optimistic = options?.optimistic;
+        if (typeof name !== "string") throw asInvalidArgument(new TypeError("The first argument must be the name of a call."));
+        if (optimistic !== undefined && typeof optimistic !== "function") throw asInvalidArgument(new TypeError('"optimistic" must be a function.'));
+        const prepared = prepareCommand(connection, `${type}.${name}`, [type, id, name, input], options);
         try {
-          return await command(connection, callMethod, [type, id, name, input], options);
+          return await view.call(onSend => queueOf(connection).run({ ...prepared, lane, onSend }), optimistic);
         } catch (error) {
-          if (error.message?.startsWith(`${callMethod}:`)) error.message = `${type}.${name}${error.message.slice(callMethod.length)}`;
-          throw error;
+          throw error === prepared.signal?.reason ? error : withCode(error, "refused");
         }
       },
     };
+
+    // A watch or a call in progress keeps the room from being collected.
+    view.room = lane.room = room;
+    return room;
   }
 
   // Callbacks
@@ -950,7 +1642,7 @@ globalThis.ClusterActors = (() => {
 
   // Patches
 
-  // Applies a JSON Patch (RFC 6902) with the extra operation "append". Views are frozen, and share the parts that have not changed.
+  // Applies a JSON Patch (RFC 6902) with the extra operations "append" and "splice". Views are frozen, and share the parts that have not changed.
   function applyPatch(view, patch) {
     if (!Array.isArray(patch)) throw new Error("An item is not a patch. The hub method must return the result of WatchChangesAsync.");
     const root = { "": view };
@@ -979,6 +1671,8 @@ globalThis.ClusterActors = (() => {
     const old = read(parent, key, operation);
     if (op === "replace") write(parent, key, value);
     else if (op === "append" && typeof old === "string") write(parent, key, old + value);
+    else if (op === "splice" && typeof old === "string" && operation.at + operation.remove <= old.length)
+      write(parent, key, old.slice(0, operation.at) + value + old.slice(operation.at + operation.remove));
     else if (op === "remove" && Array.isArray(parent)) parent.splice(Number(key), 1);
     else if (op === "remove") delete parent[key];
     else throw mismatch(operation);
@@ -1019,5 +1713,5 @@ globalThis.ClusterActors = (() => {
     return node;
   }
 
-  return { roomsOf, watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout };
+  return { connectRooms, roomsOf, watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout };
 })();

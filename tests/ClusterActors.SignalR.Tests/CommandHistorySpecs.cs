@@ -16,7 +16,7 @@ namespace ClusterActors.SignalR.Tests;
 /// <remarks>A history lists how the server ends each attempt of one command, and the outcome that the application must then see.</remarks>
 public class CommandHistorySpecs
 {
-    private sealed record History(string Name, bool IsOldServer, Attempt[] Attempts, Outcome Outcome);
+    private sealed record History(string Name, bool HasNoTags, Attempt[] Attempts, Outcome Outcome);
 
     private sealed record Attempt(int? Result, string? Error, string? Close, bool Lose, bool Abort);
 
@@ -27,7 +27,7 @@ public class CommandHistorySpecs
     private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     /// <summary>A server that the test plays. Each of its connections has another user.</summary>
-    private sealed class ScriptedServer(bool isOld) : IConnectionFactory
+    private sealed class ScriptedServer(bool hasNoTags) : IConnectionFactory
     {
         private const char Separator = '\x1e';
 
@@ -62,7 +62,7 @@ public class CommandHistorySpecs
         {
             if (message.Protocol is not null)
                 Send(output, new { });
-            else if (message.Target == CommandUsers.Method && isOld)
+            else if (message.Target == CommandUsers.Method && hasNoTags)
                 Send(output, new { type = 3, message.InvocationId, error = $"Failed to invoke '{message.Target}' due to an error on the server." });
             else if (message.Target == CommandUsers.Method)
                 Send(output, new { type = 2, message.InvocationId, item = $"tag{Interlocked.Increment(ref _users)}" });
@@ -86,7 +86,7 @@ public class CommandHistorySpecs
 
     private static async Task PlayAsync(History history)
     {
-        var server = new ScriptedServer(history.IsOldServer);
+        var server = new ScriptedServer(history.HasNoTags);
         var builder = new HubConnectionBuilder().WithAutomaticReconnect([TimeSpan.Zero]);
         builder.Services.AddSingleton<IConnectionFactory>(server).AddSingleton<EndPoint>(new IPEndPoint(IPAddress.Loopback, 0));
         await using var connection = builder.Build();
@@ -118,6 +118,6 @@ public class CommandHistorySpecs
             CommandCanceledException canceled => new Outcome(MayHaveHappened: canceled.MayHaveHappened),
             _ => new Outcome(await command),
         });
-        Assert.Matches($@"^command\([0-9a-f]{{32}}{(history.IsOldServer ? "" : "-user-tag1")},1,1\)$", Assert.Single(keys));
+        Assert.Matches($@"^command\([0-9a-f]{{32}}{(history.HasNoTags ? "" : "-user-tag1")},1,1\)$", Assert.Single(keys));
     }
 }

@@ -39,8 +39,8 @@ function createServer(context, ...refusals) {
       else sent.push(message);
     },
   };
-  const users = { count: 0, isOldServer: false };
-  const nameUser = ({ target, invocationId }) => receive(users.isOldServer
+  const users = { count: 0, hasNoTags: false };
+  const nameUser = ({ target, invocationId }) => receive(users.hasNoTags
     ? { type: completion, invocationId, error: `Failed to invoke '${target}' due to an error on the server.` }
     : { type: streamItem, invocationId, item: `tag${++users.count}` });
   const withHandshake = [];
@@ -171,7 +171,7 @@ test("After a trim or a deletion, entries continue at the first one that is stor
   for (const first of [8, 1]) {
     stream.end(`The history begins at entry ${first}. (trimmed)`);
     stream = await server.accept();
-    assert.deepEqual(stream.args, ["id", first - 1]);
+    assert.deepEqual(stream.args, ["id", 0]);
     stream.send({ number: first, value: "a" });
   }
   assert.deepEqual([firsts, values, errors], [[8, 1], ["8 a", "1 a"], []]);
@@ -386,7 +386,7 @@ test("A transport that does not open is closed, and the next one gets more time"
 test("Without onTrimmed, a trim is an error", async context => {
   const { server, stream, errors } = await begin(context, follow);
   stream.end("The history begins at entry 3.");
-  assert.deepEqual([(await server.accept()).args, errors], [["id", 2], ["The history begins at entry 3."]]);
+  assert.deepEqual([(await server.accept()).args, errors], [["id", 0], ["The history begins at entry 3."]]);
 });
 
 test("A refusal that names an entry does not move a follower", async context => {
@@ -476,11 +476,11 @@ test("Commands wait for the connection, and are repeated in order with their key
 });
 
 // CommandHistorySpecs takes the .NET client through the same table.
-for (const { name, isOldServer, attempts, outcome } of require("./command-histories.json")) {
+for (const { name, hasNoTags, attempts, outcome } of require("./command-histories.json")) {
   test(name, async context => {
     const server = createServer(context);
     const controller = new AbortController();
-    server.users.isOldServer = isOldServer;
+    server.users.hasNoTags = hasNoTags;
     await server.connection.start();
 
     const ended = command(server.connection, "Pay", [], { signal: controller.signal }).then(
@@ -498,7 +498,7 @@ for (const { name, isOldServer, attempts, outcome } of require("./command-histor
     assert.deepEqual(await ended, outcome);
     const keys = server.calls().map(call => call.arguments[0]);
     assert.deepEqual(keys, attempts.map(() => keys[0]));
-    assert.equal(keys[0].replace(/[0-9a-f]{32}/, "page"), isOldServer ? "command(page,1,1)" : "command(page-user-tag1,1,1)");
+    assert.equal(keys[0].replace(/[0-9a-f]{32}/, "page"), hasNoTags ? "command(page,1,1)" : "command(page-user-tag1,1,1)");
   });
 }
 
