@@ -1,4 +1,4 @@
-using ClusterActors.Protocol;
+using ClusterActors.Protocol.Access;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Client;
@@ -22,7 +22,7 @@ public static class FleetPublisherRegistration
                 .. urls.Split(',', StringSplitOptions.TrimEntries)
                     .Select(url => Uri.TryCreate(url, UriKind.Absolute, out var parsed) ? parsed : throw FleetPublisher.InvalidUrl(url)),
             ],
-            Secret = string.IsNullOrEmpty(secretFile) ? null : EncodedText.Read(File.ReadAllBytes(secretFile)),
+            Secret = string.IsNullOrEmpty(secretFile) ? null : SharedSecret.TextOf(File.ReadAllBytes(secretFile)) ?? "",
             SecretFile = string.IsNullOrEmpty(secretFile) ? null : secretFile,
         });
     }

@@ -1,4 +1,4 @@
-using ClusterActors.Protocol;
+using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Client;
 
@@ -24,7 +24,7 @@ internal sealed class PublisherSecret(string? initial, string? file)
         Volatile.Write(ref _readAt, TimeProvider.System.GetTimestamp());
         try
         {
-            if (file is not null && EncodedText.Read(File.ReadAllBytes(file)) is var text && IsUsable(text))
+            if (file is not null && SharedSecret.TextOf(File.ReadAllBytes(file)) is { } text && IsUsable(text))
                 _secret = text.Trim();
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

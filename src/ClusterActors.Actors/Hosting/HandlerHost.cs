@@ -115,7 +115,7 @@ internal sealed class HandlerHost
             throw new OperationCanceledException("A hosted service has failed or has stopped the application during the start.");
     }
 
-    /// <summary>Names the file and line of the setting that an error of the configuration binder is about.</summary>
+    /// <summary>Names the file of the setting that an error of the configuration binder is about.</summary>
     /// <returns>A sentence; <see langword="null"/> for any other error.</returns>
     public string? Locate(string error) =>
         AppSettingsFile.LocateBindingError(Services.GetRequiredService<IConfiguration>(), error) is { } origin ? $"The value is in {origin}." : null;
@@ -135,7 +135,7 @@ internal sealed class HandlerHost
             log.Warning(
                 "{Source}: {Key} = {Value} is not a log level, so the section Logging is ignored. "
                     + "Use Trace, Debug, Information, Warning, Error, Critical or None.",
-                AppSettingsFile.LocatorOf(configuration)(key)?.ToString() ?? "Environment", key, value);
+                AppSettingsFile.Locate(configuration, key) ?? "Environment", key, value);
         }
 
         return invalid.Count == 0;

@@ -32,4 +32,11 @@ internal static class KeyFiles
             throw new CertificateException(failure.Message.TrimEnd('.'));
         }
     }
+
+    /// <summary>Decodes the content of a file as <see cref="File.ReadAllText(string)"/> does.</summary>
+    public static string TextOf(byte[] bytes)
+    {
+        using var reader = new StreamReader(new MemoryStream(bytes));
+        return reader.ReadToEnd();
+    }
 }

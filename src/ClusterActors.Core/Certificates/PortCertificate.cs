@@ -4,7 +4,6 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Core.Configuration;
-using ClusterActors.Protocol;
 using ClusterActors.Store.Files;
 using ClusterActors.Transport.Tls;
 
@@ -42,84 +41,55 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         {
             return Assemble(settings, bytes);
         }
-        catch (CryptographicException failure)
+        catch (Exception failure) when (failure is CryptographicException or NotSupportedException)
         {
             // Names, extensions and public keys are decoded only when they are used.
-            throw new CertificateException($"a certificate is damaged: {failure.Message.TrimEnd('.')}");
+            throw new CertificateException($"a certificate is damaged, or TLS does not support its key: {failure.Message.TrimEnd('.')}");
         }
     }
+
+    /// <summary>Returns the host name or subject of a certificate.</summary>
+    public static string NameOf(X509Certificate2 certificate) =>
+        certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false) is { Length: > 0 } name
+            ? name
+            : certificate.Subject is { Length: > 0 } subject ? subject : certificate.Thumbprint;
 
     private static PortCertificate Assemble(PortTlsSettings settings, CertificateBytes bytes)
     {
         HomeDirectory.Ensure();
-        var password = bytes.Password is null ? null : EncodedText.Read(bytes.Password).TrimEnd('\n');
-        var file = CertificateException.Of(TlsSetting.Certificate, () => CertificateFile.Read(bytes.Certificate, password));
-        var keys = bytes.Key is null ? file : CertificateException.Of(TlsSetting.Key, () => CertificateFile.Read(bytes.Key, password));
-        var own = Own(file, keys, hasKeyFile: bytes.Key is not null);
-        X509Certificate2Collection others = [.. file.Certificates.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))];
-        var authorityFile = bytes.Authorities is null
-            ? null
-            : CertificateException.Of(TlsSetting.ClientAuthorities, () => CertificateFile.ReadCertificates(bytes.Authorities));
-        var authorities = authorityFile is null ? null : Authorities(authorityFile);
+        var password = bytes.Password is null ? null : KeyFiles.TextOf(bytes.Password).TrimEnd('\r', '\n');
+        var certificates = CertificateFile.Read(TlsSetting.Certificate, bytes.Certificate, password);
+        var own = Own(certificates, bytes, password);
+        X509Certificate2Collection others = [.. certificates.Where(other => !other.RawDataMemory.Span.SequenceEqual(own.RawDataMemory.Span))];
+        var authorities = bytes.Authorities is null ? null : Authorities(bytes.Authorities);
 
         // A client with several certificates chooses one by the names of the authorities. Windows does not send them.
         var trust = authorities is null ? null : SslCertificateTrust.CreateForX509Collection(authorities, sendTrustInHandshake: OperatingSystem.IsLinux());
         var context = SslStreamCertificateContext.Create(own, others, offline: true, trust);
         var clients = authorities is null ? null : new ClientCertificateRule(authorities, settings.ClientCertificates == ClientCertificateDemand.Require);
-        string[] skipped =
-        [
-            .. Skipped(settings.Certificate, file),
-            .. Skipped(settings.Key, keys == file ? null : keys),
-            .. Skipped(settings.ClientAuthorities, authorityFile),
-        ];
         return new PortCertificate(
-            new TlsRole.Public(context, clients), bytes.Fingerprint, [.. skipped, .. CompatibilityWarnings(context, others), .. PermissionWarnings(settings)]);
+            new TlsRole.Public(context, clients), bytes.Fingerprint, [.. CompatibilityWarnings(context, others), .. PermissionWarnings(settings)]);
     }
 
-    private static IEnumerable<string> Skipped(string path, CertificateFile? file) =>
-        file?.Skipped.Select(problem => $"A part of {path} is not used: {problem}.") ?? [];
-
-    private static X509Certificate2 Own(CertificateFile file, CertificateFile keys, bool hasKeyFile)
+    private static X509Certificate2 Own(X509Certificate2Collection certificates, CertificateBytes bytes, string? password)
     {
-        if (file.Certificates.Count == 0)
-            throw new CertificateException(file.ExplainMissing("certificate"), TlsSetting.Certificate);
-
-        // A PFX file already pairs each key with its certificate.
-        if (!hasKeyFile && file.Certificates.Where(certificate => certificate.HasPrivateKey).OrderBy(IsAuthority).FirstOrDefault() is { } complete)
-            return complete;
-        if (keys.Keys.Count == 0)
-        {
-            throw hasKeyFile ? new CertificateException(keys.ExplainMissing("private key"), TlsSetting.Key)
-                : file.Skipped.FirstOrDefault() is { } skipped ? new CertificateException(skipped, TlsSetting.Certificate)
-                : new CertificateException("the certificate file holds no private key; set the file that contains the key", TlsSetting.Key);
-        }
-
-        return file.Certificates
-            .SelectMany(certificate => keys.Keys.Where(key => IsOf(key, certificate)).Select(key => With(certificate, key)))
-            .OrderByDescending(certificate => certificate.NotAfter)
-            .FirstOrDefault()
-            ?? throw (file.Skipped.FirstOrDefault() is { } cause
-                ? new CertificateException(cause, TlsSetting.Certificate)
-                : new CertificateException(
-                    $"the private key belongs to another certificate than {string.Join(" and ", file.Certificates.Select(NameOf))}", TlsSetting.Key));
+        // A chain comes in any order, and a renewed certificate may be appended to the old one.
+        var own = certificates.OrderByDescending(each => each.HasPrivateKey).ThenBy(IsAuthority)
+            .GroupBy(each => (each.HasPrivateKey, each.Subject)).First().MaxBy(each => each.NotAfter)!;
+        if (own.HasPrivateKey)
+            return own;
+        var pem = KeyFiles.TextOf(bytes.Key ?? bytes.Certificate);
+        return bytes.Key is not null || pem.Contains("PRIVATE KEY-----", StringComparison.Ordinal)
+            ? CertificateFile.WithKey(own, pem, password)
+            : throw new CertificateException("the certificate file holds no private key; set the file that contains the key", TlsSetting.Key);
     }
-
-    private static bool IsOf(AsymmetricAlgorithm key, X509Certificate2 certificate) =>
-        key.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
-
-    private static X509Certificate2 With(X509Certificate2 certificate, AsymmetricAlgorithm key) =>
-        certificate.HasPrivateKey
-            ? certificate
-            : OwnCertificate.ForTls(key is RSA rsa ? certificate.CopyWithPrivateKey(rsa) : certificate.CopyWithPrivateKey((ECDsa)key));
 
     private static bool IsAuthority(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509BasicConstraintsExtension>().Any(constraints => constraints.CertificateAuthority);
 
-    private static X509Certificate2Collection Authorities(CertificateFile file)
+    private static X509Certificate2Collection Authorities(byte[] bytes)
     {
-        var authorities = file.Certificates;
-        if (authorities.Count == 0)
-            throw new CertificateException(file.ExplainMissing("certificate"), TlsSetting.ClientAuthorities);
+        var authorities = CertificateFile.Read(TlsSetting.ClientAuthorities, bytes, password: null);
         return authorities.FirstOrDefault(authority => IssuerOf(authority, authorities) is null) is { } alone
             ? throw new CertificateException($"{NameOf(alone)} was issued by {alone.Issuer}, whose certificate must be in it too", TlsSetting.ClientAuthorities)
             : authorities;
@@ -165,11 +135,6 @@ internal sealed record PortCertificate(TlsRole.Public Role, string Fingerprint, 
         if (OwnerFiles.IsOpenToOthers(file))
             yield return $"Every user of this machine can read the private key in {file}. Run 'chmod 600 {file}'.";
     }
-
-    private static string NameOf(X509Certificate2 certificate) =>
-        certificate.GetNameInfo(X509NameType.DnsName, forIssuer: false) is { Length: > 0 } name
-            ? name
-            : certificate.Subject is { Length: > 0 } subject ? subject : certificate.Thumbprint;
 }
 
 /// <summary>The bytes of the files that a <see cref="PortCertificate"/> is made of.</summary>
@@ -187,7 +152,17 @@ internal sealed record CertificateBytes(byte[] Certificate, byte[]? Key, byte[]?
         ReadFile(TlsSetting.PasswordFile, settings.PasswordFile),
         settings.ClientCertificates == ClientCertificateDemand.Off ? null : ReadFile(TlsSetting.ClientAuthorities, settings.ClientAuthorities));
 
-    private static byte[]? ReadFile(string setting, string path) => path.Length == 0 ? null : CertificateException.Of(setting, () => KeyFiles.Read(path));
+    private static byte[]? ReadFile(string setting, string path)
+    {
+        try
+        {
+            return path.Length == 0 ? null : KeyFiles.Read(path);
+        }
+        catch (CertificateException failure)
+        {
+            throw new CertificateException(failure.Message, setting);
+        }
+    }
 }
 
 /// <summary>Names of the settings that name files, in section <c>tls</c>.</summary>
@@ -202,23 +177,8 @@ internal static class TlsSetting
 /// <summary>A file of certificates or keys cannot be used.</summary>
 /// <param name="problem">The cause, as text that follows the file's name.</param>
 /// <param name="setting">The setting that names it (<see cref="TlsSetting"/>), or the one that is missing.</param>
-internal sealed class CertificateException(string problem, string? setting = null) : Exception(problem)
+internal sealed class CertificateException(string problem, string setting = TlsSetting.Certificate) : Exception(problem)
 {
     /// <summary>The setting to look at.</summary>
-    public string Setting => setting ?? TlsSetting.Certificate;
-
-    /// <summary>Runs <paramref name="read"/>, and attributes a failure to the setting unless it names one already.</summary>
-    public static T Of<T>(string setting, Func<T> read)
-    {
-        try
-        {
-            return read();
-        }
-        catch (CertificateException failure) when (failure.LacksSetting)
-        {
-            throw new CertificateException(failure.Message, setting);
-        }
-    }
-
-    private bool LacksSetting => setting is null;
+    public string Setting => setting;
 }

@@ -14,9 +14,9 @@ internal static class HostSettings
     /// </summary>
     public static HoconSection ToSection(IConfiguration configuration, string key, HoconSection reference)
     {
-        var locate = AppSettingsFile.LocatorOf(configuration);
         var settings = configuration is IConfigurationRoot root ? Merge(root, key) : configuration;
-        return ToSection(settings.GetSection(key), reference, section => locate(section.Path) ?? new($"IConfiguration {section.Path}", 0));
+        return ToSection(
+            settings.GetSection(key), reference, section => new(AppSettingsFile.Locate(configuration, section.Path) ?? $"IConfiguration {section.Path}", 0));
     }
 
     public static HoconSection ToSection(IConfigurationSection from, HoconSection? reference, Func<IConfigurationSection, HoconOrigin> originOf)

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Configuration;
-using ClusterActors.Protocol;
 using Microsoft.IdentityModel.Protocols;
 
 namespace ClusterActors.Gateway.Tokens;
@@ -131,9 +130,9 @@ internal sealed class ProviderKeySource : ITokenKeySource, IConfigurationRetriev
         JsonElement root;
         try
         {
-            root = JsonElement.Parse(EncodedText.Read(document));
+            root = JsonElement.Parse(KeyFiles.TextOf(document));
         }
-        catch (Exception failure) when (failure is JsonException or ArgumentException)
+        catch (JsonException)
         {
             throw new IOException("the discovery document is not JSON");
         }

@@ -63,6 +63,21 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
     public static bool TryReadOptional(string path, out SharedSecret? secret, [NotNullWhen(false)] out string? reason) =>
         (reason = Read(path, isOptional: true, out secret)) is null;
 
+    /// <summary>Returns the text of a secret file, with LF line endings and without surrounding white space.</summary>
+    /// <returns><see langword="null"/> for a binary secret. Random bytes are almost never printable text throughout.</returns>
+    internal static string? TextOf(ReadOnlySpan<byte> bytes)
+    {
+        using var reader = new StreamReader(new MemoryStream(bytes.ToArray()));
+        var decoded = reader.ReadToEnd();
+        var text = decoded.TrimEnd('\x1A');
+        text = text.AsSpan().ContainsAny('\r', '\n') ? text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n')
+            : string.Join('\n', text.Split('\u0085', '\u2028', '\u2029'));
+
+        // The reader replaces invalid bytes, which would make different binary secrets alike. None begins with the mark of UTF-32 by chance.
+        var isValid = reader.CurrentEncoding is UTF32Encoding || bytes.EndsWith(reader.CurrentEncoding.GetBytes(decoded));
+        return isValid && text.All(IsPrintable) ? text.Trim(' ', '\t', '\n') : null;
+    }
+
     /// <summary>Returns whether this secret is the beginning of a longer one, as in a half-written file.</summary>
     public bool IsPrefixOf(SharedSecret other)
     {
@@ -114,15 +129,10 @@ public sealed class SharedSecret : IEquatable<SharedSecret>
         }
     }
 
-    private static ReadOnlySpan<byte> Normalize(ReadOnlySpan<byte> bytes)
-    {
-        var text = EncodedText.Read(bytes);
-        return IsPrinted(text) ? Encoding.UTF8.GetBytes(text.Trim(' ', '\t', '\n')) : bytes.Trim(" \t\r\n"u8);
-    }
+    // Both ends of a link must get the same bytes from a file, so these rules never change.
+    private static ReadOnlySpan<byte> Normalize(ReadOnlySpan<byte> bytes) =>
+        TextOf(bytes) is { } text ? Encoding.UTF8.GetBytes(text) : bytes.Trim(" \t\r\n"u8);
 
-    // Random bytes are almost never printable text throughout.
-    private static bool IsPrinted(string text) => Enumerable.Range(0, text.Length).All(index =>
-        text[index] is '\t' or '\n'
-        || (EncodedText.ProblemAt(text, index) is null
-            && char.GetUnicodeCategory(text[index]) is not (UnicodeCategory.Control or UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse)));
+    private static bool IsPrintable(char character) => character is '\t' or '\n'
+        || char.GetUnicodeCategory(character) is not (UnicodeCategory.Control or UnicodeCategory.OtherNotAssigned or UnicodeCategory.PrivateUse);
 }

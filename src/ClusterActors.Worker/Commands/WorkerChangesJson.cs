@@ -1,9 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
-using System.Text;
 using System.Text.Json;
 using ClusterActors.Core.Worker;
-using ClusterActors.Protocol;
 
 namespace ClusterActors.Worker.Commands;
 
@@ -43,12 +41,13 @@ internal static class WorkerChangesJson
     }
 
     /// <summary>Parses changes, or describes the error. <paramref name="clusterPort"/> is 0 if it is any free port.</summary>
-    public static (WorkerChanges? Changes, string? Problem) Read(ReadOnlyMemory<byte> json, WorkerLimits limits, int clusterPort)
+    public static (WorkerChanges? Changes, string? Problem) Read(byte[] json, WorkerLimits limits, int clusterPort)
     {
         try
         {
             // The file may be corrected by hand, and some editors put a byte-order mark before it.
-            using var document = JsonDocument.Parse(Encoding.UTF8.GetBytes(EncodedText.Read(json.Span)));
+            using var reader = new StreamReader(new MemoryStream(json));
+            using var document = JsonDocument.Parse(reader.ReadToEnd());
             return Read(document.RootElement, limits, clusterPort);
         }
         catch (JsonException error)

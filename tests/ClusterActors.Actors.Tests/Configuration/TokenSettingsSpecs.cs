@@ -49,7 +49,7 @@ public sealed class TokenSettingsSpecs
 
         await using var node = await TestNode.StartAsync($"clustersSwitch = 0, tokens.keys = \"{path}\"");
 
-        await node.HasLoggedAsync("is not used: line 3: key \"shared\" is a shared secret");
+        await node.HasLoggedAsync("is not used: key \"shared\" is damaged, incomplete, or neither an RSA key");
         await node.HasLoggedAsync("tokens.issuer is not set");
         await node.HasLoggedAsync("tokens.audience is not set");
     }

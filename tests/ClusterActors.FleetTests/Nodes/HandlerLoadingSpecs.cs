@@ -243,12 +243,12 @@ public sealed class HandlerLoadingSpecs : IDisposable
 
         var output = await FailToStartAsync(3);
 
-        Assert.Contains($"{file} line 3: '\"' is invalid after a value.", output, StringComparison.Ordinal);
+        Assert.Contains($"{file}: line 3: it cannot be read as JSON: '\"' is invalid after a value.", output, StringComparison.Ordinal);
         Assert.DoesNotContain("Register", output, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task An_unknown_log_level_gets_a_warning_with_its_line()
+    public async Task An_unknown_log_level_gets_a_warning_with_its_file()
     {
         var file = _files.Write("appsettings.json", "{\n\"Logging\": { \"LogLevel\": { \"Default\": \"Info\" } }\n}");
         CompileHandler("""return $"{log.IsEnabled(LogLevel.Information)}";""", "ILogger<Handler> log");
@@ -256,7 +256,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
         var (answer, output) = await AskAsync();
 
         Assert.Equal("True", answer);
-        Assert.Contains($"{file} line 2: Logging:LogLevel:Default = Info is not a log level", output, StringComparison.Ordinal);
+        Assert.Contains($"{file}: Logging:LogLevel:Default = Info is not a log level", output, StringComparison.Ordinal);
     }
 
     [Fact]

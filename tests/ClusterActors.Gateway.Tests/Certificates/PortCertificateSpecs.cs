@@ -45,7 +45,6 @@ public sealed class PortCertificateSpecs : IDisposable
         { "indented, as in a YAML file", text => Encoding.UTF8.GetBytes("  " + text.Replace("\n", "\n  ", StringComparison.Ordinal)) },
         { "no line end at the end", text => Encoding.UTF8.GetBytes(text.TrimEnd()) },
         { "a comment that begins like DER", text => Encoding.UTF8.GetBytes("0 s:CN = x\n" + text) },
-        { "joined without line ends between the blocks", text => Encoding.UTF8.GetBytes(text.Replace("-----\n-----", "----------", StringComparison.Ordinal)) },
         { "remarks of OpenSSL in between", text => Encoding.UTF8.GetBytes("Bag Attributes\n    friendlyName: x\nsubject=CN = x\n" + text) },
     };
 
@@ -64,6 +63,14 @@ public sealed class PortCertificateSpecs : IDisposable
     {
         Assert.Equal(["CN=chat.example.com", "CN=between"], Sent(Load(Bytes(_between.Chain + Own), Bytes(Key))));
         Assert.Equal(["CN=chat.example.com", "CN=between"], Sent(Load(Bytes(Key + _root.Chain + Own + _between.Certificate.ExportCertificatePem()), key: null)));
+    }
+
+    [Fact]
+    public void A_renewed_certificate_that_is_appended_to_the_old_one_is_used()
+    {
+        using var old = _between.Issue("chat.example.com", _own.GetECDsaPrivateKey(), end: _own.NotAfter.AddDays(-30));
+
+        Assert.Equal(_own.Thumbprint, Load(Bytes(old.ExportCertificatePem() + "\n" + Own), Bytes(Key)).Certificate.Thumbprint);
     }
 
     public static TheoryData<string, Func<AsymmetricAlgorithm>, Func<AsymmetricAlgorithm, string>> Keys => new()
@@ -97,69 +104,58 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
-    public void A_single_certificate_and_its_key_load_from_DER() => Assert.True(Load(_own.RawData, _own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey()).Certificate.HasPrivateKey);
+    public void A_single_certificate_loads_from_DER() => Assert.True(Load(_own.RawData, Bytes(Key)).Certificate.HasPrivateKey);
 
     [Fact]
     public void An_unusable_file_causes_an_error_that_names_the_setting_and_the_cause()
     {
         using var other = _root.Issue("other");
-        var locked = Bytes(_own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, Encryption));
+        var (key, pfx) = (_own.GetECDsaPrivateKey()!, _own.Export(X509ContentType.Pkcs12, Password));
+        var locked = Bytes(key.ExportEncryptedPkcs8PrivateKeyPem(Password, Encryption));
         var old = Bytes("-----BEGIN RSA PRIVATE KEY-----\nProc-Type: 4,ENCRYPTED\nDEK-Info: AES-256-CBC,00\n\nAAAA\n-----END RSA PRIVATE KEY-----\n");
+        var edwards = PemEncoding.WriteString("PRIVATE KEY", [.. Convert.FromHexString("302e020100300506032b657004220420"), .. new byte[32]]);
+        const string Unfit = "key: the private key belongs to another certificate than chat.example.com, is damaged, or is neither RSA nor EC";
+        const string Unknown = "certificate: it is empty, damaged or of another format";
+        (string Expected, string Actual)[] cases =
+        [
+            (Unfit, Mistake(Bytes(Own), Bytes(TestAuthority.KeyOf(other)))),
+            (Unfit, Mistake(Bytes(Own), Bytes(edwards))),
+            (Unfit, Mistake(Bytes(Own), WithoutThirdLine(Key))),
+            ("key: the certificate file holds no private key; set the file that contains the key", Mistake(Bytes(Own))),
+            ("key: it holds no private key in PEM", Mistake(Bytes(Own), Bytes(Own))),
+            ("key: it holds no private key in PEM ('openssl pkey -in OLD -out NEW' converts a key in DER", Mistake(Bytes(Own), key.ExportPkcs8PrivateKey())),
+            ("key: line 1: the PEM block is damaged", Mistake(Bytes(Own), old)),
+            ("certificate: it holds no certificate", Mistake(Bytes(Key), Bytes(Own))),
+            ("certificate: a certificate in it is damaged", Mistake(WithoutThirdLine(Own), Bytes(Key))),
+            (Unknown, Mistake([])),
+            (Unknown, Mistake(Bytes("hello"))),
+            (Unknown, Mistake(Encoding.Unicode.GetBytes(Own))),
+            (Unknown, Mistake(pfx[..^20], password: Password)),
+            (Unknown, Mistake(new X509Certificate2Collection(_own).Export(X509ContentType.Pkcs7)!)),
+            ("passwordFile: the private key is encrypted; set the file that contains its password", Mistake(Bytes(Own), locked)),
+            ("passwordFile: the private key is encrypted; set the file that contains its password", Mistake(pfx)),
+            ("passwordFile: the password is wrong, or the private key belongs to another", Mistake(Bytes(Own), locked, "wrong")),
+            ("passwordFile: the password is wrong, or the PFX file is damaged", Mistake(pfx, password: "wrong")),
+        ];
 
-        Assert.Equal("key: the private key belongs to another certificate than chat.example.com", Mistake(Bytes(Own), Bytes(TestAuthority.KeyOf(other))));
-        Assert.Equal("key: the certificate file holds no private key; set the file that contains the key", Mistake(Bytes(Own)));
-        Assert.Equal("key: it holds no private key; line 1 begins a block of type CERTIFICATE", Mistake(Bytes(Own), Bytes(Own)));
-        Assert.Equal("certificate: it holds no certificate; line 1 begins a block of type PRIVATE KEY", Mistake(Bytes(Key), Bytes(Own)));
-        Assert.Equal("certificate: it is empty", Mistake([]));
-        Assert.Equal("certificate: line 2: the CERTIFICATE has no line -----END CERTIFICATE-----; the file may be cut off", Mistake(Bytes("\n" + Own[..100])));
-        Assert.StartsWith("certificate: it is neither a PEM file", Mistake(Bytes("hello")), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: line 1: it holds a request", Mistake(Bytes(new CertificateRequest("CN=x", _own.GetECDsaPrivateKey()!, HashAlgorithmName.SHA256).CreateSigningRequestPem())), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: it is a PKCS #7 file", Mistake(new X509Certificate2Collection(_own).Export(X509ContentType.Pkcs7)!), StringComparison.Ordinal);
-        Assert.Equal("passwordFile: line 1: its private key is encrypted; set the file that contains its password", Mistake(Bytes(Own), locked));
-        Assert.StartsWith("passwordFile: line 1: the password does not open it", Mistake(Bytes(Own), locked, "wrong"), StringComparison.Ordinal);
-        Assert.Equal("passwordFile: the password does not open it, or the PFX file is damaged", Mistake(_own.Export(X509ContentType.Pkcs12, Password), password: "wrong"));
-        Assert.Equal("passwordFile: its private key is encrypted; set the file that contains its password", Mistake(_own.Export(X509ContentType.Pkcs12, Password)));
-        Assert.StartsWith("key: line 1: the key is encrypted in a form that is no longer in use; 'openssl pkcs8 -topk8", Mistake(Bytes(Own), old), StringComparison.Ordinal);
-    }
-
-    [Theory]
-    [InlineData("-----BEGIN PRIVATE", "----BEGIN PRIVATE", "line 6: END PRIVATE KEY has no line -----BEGIN PRIVATE KEY----- before it")]
-    [InlineData("KEY-----\nM", "KEY----\nM", "line 2: the BEGIN line does not end with five hyphens")]
-    [InlineData("END PRIVATE", "END EC PRIVATE", "line 6: END EC PRIVATE KEY does not match BEGIN PRIVATE KEY in line 2")]
-    [InlineData("\nMIG", "\nM*G", "line 3: the PRIVATE KEY contains '*', which is not a base64 character")]
-    [InlineData("\nMIG", "\n\u00a0MIG", "line 3: the PRIVATE KEY contains U+00A0, which is not a base64 character")]
-    [InlineData("\nMIG", "\nMG", "line 2: the PRIVATE KEY is damaged: characters are missing or were added before line 6")]
-    [InlineData("\nMIG", "\\nMIG", "line 2: line breaks are written as \\n, as in JSON; replace them with real line breaks")]
-    public void Damage_to_a_PEM_block_is_named_with_its_line(string text, string replacement, string cause) =>
-        Assert.Equal($"key: {cause}", Mistake(Bytes(Own), Bytes("# key\n" + Key.Replace(text, replacement, StringComparison.Ordinal))));
-
-    [Fact]
-    public void Damage_is_not_mistaken_for_an_unknown_kind_or_a_wrong_password()
-    {
-        var locked = _own.GetECDsaPrivateKey()!.ExportEncryptedPkcs8PrivateKeyPem(Password, Encryption);
-        var pfx = _own.Export(X509ContentType.Pkcs12, Password);
-
-        Assert.Equal("key: line 1: the private key is damaged: a part of it is missing or repeated", Mistake(Bytes(Own), WithoutThirdLine(Key)));
-        Assert.Equal("certificate: line 1: the certificate is damaged: a part of it is missing or repeated", Mistake(WithoutThirdLine(Own), Bytes(Key)));
-        Assert.StartsWith("key: line 1: the encrypted private key is damaged", Mistake(Bytes(Own), WithoutThirdLine(locked), Password), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: it begins like a PFX or DER file, but it is cut off", Mistake(pfx[..^20], password: Password), StringComparison.Ordinal);
+        Assert.All(cases, each => Assert.StartsWith(each.Expected, each.Actual, StringComparison.Ordinal));
 
         static byte[] WithoutThirdLine(string pem) => Bytes(string.Join('\n', pem.Split('\n').Where((_, index) => index != 2)));
     }
 
-    [Fact]
-    public void A_file_with_the_wrong_type_of_content_causes_an_error_that_names_the_type()
+    // .NET skips such a block, so clients would get an incomplete chain.
+    [Theory]
+    [InlineData("-----END CERTIFICATE-----", "")]
+    [InlineData("-----BEGIN", "#-----BEGIN")]
+    [InlineData("-----BEGIN", "\uFEFF-----BEGIN")]
+    [InlineData("-----\nMI", "-----\nM*")]
+    [InlineData("-----END CERTIFICATE-----", "-----END CERTIFICATE----------BEGIN CERTIFICATE-----")]
+    public void A_damaged_intermediate_is_refused_with_its_line(string text, string replacement)
     {
-        var key = _own.GetECDsaPrivateKey()!;
-        var edwards = PemEncoding.WriteString("PRIVATE KEY", [.. Convert.FromHexString("302e020100300506032b657004220420"), .. new byte[32]]);
+        var damaged = _between.Certificate.ExportCertificatePem().Replace(text, replacement, StringComparison.Ordinal);
 
-        Assert.StartsWith("key: line 1: the private key is of type Ed25519, which is not supported", Mistake(Bytes(Own), Bytes(edwards)), StringComparison.Ordinal);
-        Assert.Equal("certificate: it holds no certificate; line 1 begins a block of type PUBLIC KEY", Mistake(Bytes(key.ExportSubjectPublicKeyInfoPem()), Bytes(Key)));
-        Assert.Equal("key: it holds only a public key", Mistake(Bytes(Own), key.ExportSubjectPublicKeyInfo()));
-        Assert.StartsWith("passwordFile: its private key is encrypted", Mistake(Bytes(Own), key.ExportEncryptedPkcs8PrivateKey(Password, Encryption)), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: line 1: it is a PEM file in base64", Mistake(Bytes(Convert.ToBase64String(Bytes(Own)))), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: line 1: it holds base64 without", Mistake(Bytes(Convert.ToBase64String(_own.RawData))), StringComparison.Ordinal);
-        Assert.StartsWith("certificate: line 1: it is UTF-16 without", Mistake(Encoding.Unicode.GetBytes(Own)), StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"certificate: line {Own.Split('\n').Length}: the PEM block is damaged", Mistake(Bytes(Own + damaged), Bytes(Key)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -167,8 +163,8 @@ public sealed class PortCertificateSpecs : IDisposable
     {
         var (certificate, key) = (_own.RawData, _own.GetECDsaPrivateKey()!.ExportPkcs8PrivateKey());
 
-        var failures = Enumerable.Range(0, certificate.Length / 3).Select(index => Record.Exception(() => Load(Changed(certificate, index * 3), key)))
-            .Concat(Enumerable.Range(0, key.Length / 3).Select(index => Record.Exception(() => Load(certificate, Changed(key, index * 3)))))
+        var failures = Enumerable.Range(0, certificate.Length / 3).Select(index => Record.Exception(() => Load(Changed(certificate, index * 3), Pem(key))))
+            .Concat(Enumerable.Range(0, key.Length / 3).Select(index => Record.Exception(() => Load(certificate, Pem(Changed(key, index * 3))))))
             .OfType<Exception>()
             .ToList();
 
@@ -176,16 +172,9 @@ public sealed class PortCertificateSpecs : IDisposable
         Assert.All(failures, failure => Assert.IsType<CertificateException>(failure));
 
         static byte[] Changed(byte[] bytes, int index) => [.. bytes[..index], (byte)~bytes[index], .. bytes[(index + 1)..]];
+
+        static byte[] Pem(byte[] key) => Bytes(PemEncoding.WriteString("PRIVATE KEY", key));
     }
-
-    [Fact]
-    public void A_PFX_file_may_supply_only_the_key() =>
-        Assert.True(Load(Bytes(Own), _own.Export(X509ContentType.Pkcs12, Password), Password).Certificate.HasPrivateKey);
-
-    [Fact]
-    public void A_block_without_its_BEGIN_line_is_skipped_with_a_warning() => Assert.Contains(
-        Load(Bytes(_root.Chain[1..] + Own), Bytes(Key)).Warnings,
-        warning => warning.StartsWith("A part of c is not used: line ", StringComparison.Ordinal));
 
     [Fact]
     public void A_directory_and_a_dangling_link_are_named_as_such()

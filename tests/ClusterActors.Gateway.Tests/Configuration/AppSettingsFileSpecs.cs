@@ -25,21 +25,16 @@ public sealed class AppSettingsFileSpecs : IDisposable
     }
 
     [Theory]
-    [InlineData("{\n\"a\": 1\n\"b\": 2\n}", 3, "Expected either ',', '}', or ']'.")]
-    [InlineData("{\r\n// a comment\r\n\"a\": \"C:\\data\"\r\n}", 3, "'d' is an invalid escapable character")]
-    [InlineData("{\n\"a\": 'b'\n}", 2, "''' is an invalid start of a value.")]
-    [InlineData("{\n\"a\": {\n\"b\": 1\n}", 4, "There is an open JSON object or array that should be closed.")]
-    [InlineData("{\n\"a\": 1\n}\n}", 4, "Expected end of data.")]
-    [InlineData("{\n\"a\": { \"b\": 1 },\n\"c\": 2,\n\"A:B\": 3\n}", 4, "The key A:B is already set in line 2.")]
-    [InlineData("{\n\"a\": \"\\ud800\"\n}", 2, "surrogate")]
-    [InlineData("\n[1]", 2, "must be one JSON object")]
-    [InlineData(" \n", 1, "The file is empty.")]
-    [InlineData("{\0\n\0}\0", 1, "Save it as UTF-8.")] // UTF-16 without a byte order mark
-    public void An_invalid_file_is_reported_with_line_and_cause(string json, int line, string cause)
+    [InlineData("{\n\"a\": 1\n\"b\": 2\n}", "line 3: it cannot be read as JSON: '\"' is invalid after a value.")]
+    [InlineData("{\r\n// a comment\r\n\"a\": \"C:\\data\"\r\n}", "line 3: it cannot be read as JSON: 'd' is an invalid escapable character")]
+    [InlineData("{\n\"a\": { \"b\": 1 },\n\"c\": 2,\n\"A:B\": 3\n}", "duplicate key 'A:B'")]
+    [InlineData("\n[1]", "must be an object")]
+    [InlineData(" \n", "does not contain any JSON")]
+    public void An_invalid_file_is_reported_with_its_path_and_the_cause(string json, string cause)
     {
         var message = Assert.Throws<InvalidDataException>(() => Add(json)).Message;
 
-        Assert.StartsWith($"{Path.Combine(_files.Root, "appsettings.json")} line {line}: ", message, StringComparison.Ordinal);
+        Assert.StartsWith($"{Path.Combine(_files.Root, "appsettings.json")}: ", message, StringComparison.Ordinal);
         Assert.Contains(cause, message, StringComparison.Ordinal);
         Assert.DoesNotContain("LineNumber", message, StringComparison.Ordinal);
     }
@@ -55,19 +50,18 @@ public sealed class AppSettingsFileSpecs : IDisposable
         AppSettingsFile.Add(_configuration, path, _warnings.Add);
 
         Assert.Equal("Émile", _configuration["name"]);
-        Assert.Equal(2, AppSettingsFile.LocatorOf(_configuration)("name")?.Line);
         Assert.Empty(_warnings);
     }
 
     [Fact]
-    public void Text_that_is_not_UTF8_gets_a_warning_with_its_line()
+    public void A_value_that_is_not_UTF8_gets_a_warning_with_its_key()
     {
         var path = Path.Combine(_files.Root, "appsettings.json");
         File.WriteAllText(path, "{\n\"name\": \"Émile\"\n}", Encoding.Latin1);
 
         AppSettingsFile.Add(_configuration, path, _warnings.Add);
 
-        Assert.StartsWith($"{path} line 2: The text is not UTF-8", Assert.Single(_warnings), StringComparison.Ordinal);
+        Assert.StartsWith($"{path}: The value of name is not valid UTF-8", Assert.Single(_warnings), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -88,8 +82,8 @@ public sealed class AppSettingsFileSpecs : IDisposable
 
         var errors = Assert.Throws<ConfigurationException>(() => ConfigurationLoader.Load(_configuration)).Errors.ToDictionary(error => error.Key, error => error.Source);
 
-        Assert.Equal($"{staging} line 2", errors["clusterActors.worker.threads"]);
-        Assert.Equal($"{basis} line 4", errors["clusterActors.wroker"]);
+        Assert.Equal(staging, errors["clusterActors.worker.threads"]);
+        Assert.Equal(basis, errors["clusterActors.wroker"]);
         Assert.Equal("IConfiguration clusterActors:worker:keepChanges", errors["clusterActors.worker.keepChanges"]);
     }
 
@@ -100,6 +94,6 @@ public sealed class AppSettingsFileSpecs : IDisposable
 
         var failure = Assert.Throws<InvalidOperationException>(() => _configuration.GetValue<int>("Shop:Port"));
 
-        Assert.Equal($"{path} line 3", AppSettingsFile.LocateBindingError(_configuration, failure.Message).ToString());
+        Assert.Equal(path, AppSettingsFile.LocateBindingError(_configuration, failure.Message));
     }
 }

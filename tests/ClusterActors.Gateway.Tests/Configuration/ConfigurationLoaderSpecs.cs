@@ -228,19 +228,23 @@ public class ConfigurationLoaderSpecs
             System.IO.File.WriteAllBytes(file, [.. "clusterActors {\n  dataDirectory = "u8, 0xCA, 0xFD, (byte)'\n', (byte)'}']);
 
             Assert.Equal(
-                $"{file} line 2: byte 0xCA is not valid UTF-8; save the file as UTF-8.",
+                $"{file} line 2: the text is not valid UTF-8; save the file as UTF-8.",
                 Assert.Single(Loading.Errors(() => Loading.File(file, []))).Sentence);
 
             System.IO.File.WriteAllBytes(file, [.. "clusterActors {\n  node = w1 # "u8, 0xCA, 0xFD, (byte)'\n', (byte)'}']);
             Assert.Equal("w1", Loading.File(file, []).Settings.Node);
         }
 
-        [Fact]
-        public void A_UTF16_file_with_Windows_line_endings_is_read()
+        [Theory]
+        [InlineData("utf-16", "\r\n", "")]
+        [InlineData("utf-8", "\r", "")]
+        [InlineData("utf-8", "\r\n", "\u001A")]
+        public void A_file_with_a_byte_order_mark_and_other_line_endings_is_read(string encoding, string lineEnd, string fileEnd)
         {
             using var files = new TemporaryFiles();
             var file = files.Write("node.hocon", "");
-            System.IO.File.WriteAllText(file, "# 我的服务器\r\nclusterActors {\r\n dataDirectory = 数据\r\n}\r\n", System.Text.Encoding.Unicode);
+            var text = "# 我的服务器\nclusterActors {\n dataDirectory = 数据\n}\n".ReplaceLineEndings(lineEnd) + fileEnd;
+            System.IO.File.WriteAllText(file, text, System.Text.Encoding.GetEncoding(encoding));
 
             Assert.Equal("数据", Loading.File(file, []).Settings.DataDirectory);
         }

@@ -63,7 +63,7 @@ public sealed class TlsSettingsSpecs : IDisposable
             $"clusterActors.tls.key = \"\": the certificate file holds no private key; set the file that contains the key (with certificate = {_certificate} from ",
             Mistake($$"""certificate = "{{_certificate}}", ports { 1 { }, 2 = off } """),
             StringComparison.Ordinal);
-        Assert.Contains($"tls.key = {_key}: the private key belongs to another certificate than other; expected a file with the private key", Mistake($$"""certificate = "{{_whole}}", key = "{{_key}}" """), StringComparison.Ordinal);
+        Assert.Contains($"tls.key = {_key}: the private key belongs to another certificate than other, is damaged, or is neither RSA nor EC; expected a file with the private key", Mistake($$"""certificate = "{{_whole}}", key = "{{_key}}" """), StringComparison.Ordinal);
         Assert.Contains("tls.certificate = /nowhere: Could not find file '/nowhere'", Mistake("certificate = /nowhere"), StringComparison.Ordinal);
         Assert.Contains("tls.key = x: TLS is off because no certificate is set; expected empty, or certificate to be set too", Mistake("key = x"), StringComparison.Ordinal);
         Assert.Contains("tls.clientAuthorities = \"\": client certificates cannot be verified without a certificate authority", Mistake($$"""certificate = "{{_whole}}", clientCertificates = ask"""), StringComparison.Ordinal);

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using ClusterActors.Protocol.Access;
 
@@ -24,36 +25,35 @@ public sealed class SharedSecretSpecs : IDisposable
         Assert.Equal(AccessProofSpecs.SecretOf("0123456789abcdef"), secret);
     }
 
-    public static TheoryData<byte[]> WindowsForms =>
-    [
-        [0xEF, 0xBB, 0xBF, .. Encoding.UTF8.GetBytes(TwoLines)], // Notepad
-        [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(TwoLines + "\r\n")], // PowerShell's >
-        [0xFE, 0xFF, .. Encoding.BigEndianUnicode.GetBytes(TwoLines + "  ")],
-        Encoding.UTF8.GetBytes(TwoLines.Replace('\n', '\r')),
-        Encoding.UTF8.GetBytes(TwoLines.Replace("\n", "\r\n", StringComparison.Ordinal)),
-    ];
+    public static TheoryData<string, byte[], byte[]> Files => new()
+    {
+        { "several lines", Utf8(TwoLines + "\n"), Utf8(TwoLines) },
+        { "CR LF", Utf8(TwoLines.ReplaceLineEndings("\r\n") + "\r\n"), Utf8(TwoLines) },
+        { "CR", Utf8(TwoLines.ReplaceLineEndings("\r")), Utf8(TwoLines) },
+        { "NEL", Utf8(TwoLines.ReplaceLineEndings("\u0085")), Utf8(TwoLines) },
+        { "a line separator beside LF", Utf8(TwoLines + "\u2028a"), Utf8(TwoLines + "\u2028a") },
+        { "Ctrl+Z at the end", Utf8(TwoLines + "\r\n\u001A"), Utf8(TwoLines) },
+        { "a UTF-8 mark, as Notepad writes", [0xEF, 0xBB, 0xBF, .. Utf8(TwoLines)], Utf8(TwoLines) },
+        { "UTF-16, as PowerShell writes", [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(TwoLines + "é😀\r\n")], Utf8(TwoLines + "é😀") },
+        { "UTF-16, big-endian", [0xFE, 0xFF, .. Encoding.BigEndianUnicode.GetBytes(TwoLines + "  ")], Utf8(TwoLines) },
+        { "UTF-16 without a mark", Encoding.Unicode.GetBytes(TwoLines), Encoding.Unicode.GetBytes(TwoLines) },
+        { "UTF-16 that is cut off", [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(TwoLines), 65], [0xFF, 0xFE, .. Encoding.Unicode.GetBytes(TwoLines), 65] },
+        { "a replacement character", Utf8("\uFFFD\r\n" + TwoLines), Utf8("\uFFFD\n" + TwoLines) },
+        { "Windows-1252", Encoding.Latin1.GetBytes($"é\r\n{TwoLines}\r\n"), Encoding.Latin1.GetBytes($"é\r\n{TwoLines}") },
+        { "binary", [32, 0, 13, 10, 0x80, .. Utf8(TwoLines), 0xFF, 10], [0, 13, 10, 0x80, .. Utf8(TwoLines), 0xFF] },
+        { "binary that begins like UTF-16", [0xFF, 0xFE, 0, 0xD8, .. Utf8(TwoLines), 65], [0xFF, 0xFE, 0, 0xD8, .. Utf8(TwoLines), 65] },
+    };
 
+    // Nodes of two releases must get the same bytes from a file, so never change a row.
     [Theory]
-    [MemberData(nameof(WindowsForms))]
-    public void Windows_encodings_and_line_endings_yield_the_same_secret(byte[] bytes)
+    [MemberData(nameof(Files))]
+    public void A_secret_file_yields_the_same_bytes_in_every_release(string form, byte[] file, byte[] expected)
     {
-        File.WriteAllBytes(_file, bytes);
+        File.WriteAllBytes(_file, file);
 
-        Assert.True(SharedSecret.TryRead(_file, out var secret, out var reason), reason);
+        Assert.True(SharedSecret.TryRead(_file, out var secret, out var reason), $"{form}: {reason}");
 
-        Assert.Equal(AccessProofSpecs.SecretOf(TwoLines), secret);
-    }
-
-    [Fact]
-    public void A_binary_secret_keeps_its_bytes_except_for_a_trailing_line_feed()
-    {
-        byte[] bytes = [0xFF, 0xFE, (byte)'\r', (byte)'\n', 0, 0xD8, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
-        Assert.True(SharedSecret.TryCreate(bytes, out var secret, out _));
-        Assert.True(SharedSecret.TryCreate([.. bytes, (byte)'\n'], out var ended, out _));
-        Assert.True(SharedSecret.TryCreate([.. bytes[..2], .. bytes[3..]], out var other, out _));
-
-        Assert.Equal(secret, ended);
-        Assert.NotEqual(secret, other);
+        Assert.Equal(HKDF.DeriveKey(HashAlgorithmName.SHA256, expected, 32, info: Utf8("use")), secret.DeriveKey("use", 32));
     }
 
     [Theory]
@@ -94,4 +94,6 @@ public sealed class SharedSecretSpecs : IDisposable
         Assert.Equal(secret.DeriveKey("a", 32), secret.DeriveKey("a", 32));
         Assert.NotEqual(secret.DeriveKey("a", 32), secret.DeriveKey("b", 32));
     }
+
+    private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using ClusterActors.Protocol;
 
 namespace ClusterActors.Core.Configuration.Hocon;
 
@@ -22,26 +21,27 @@ internal sealed class HoconCursor(string text, HoconOrigin begin)
     public bool AtComment => Current == '#' || StartsWith("//");
 
     /// <summary>
-    /// Whether the current character is whitespace other than LF, including zero-width spaces pasted from web pages.
+    /// Whether the current character is whitespace other than LF, including zero-width spaces pasted from web pages, and the
+    /// Ctrl+Z with which the Windows command <c>copy</c> ends a file.
     /// </summary>
     public bool AtBlank => !AtEnd && Current != '\n' && IsBlank(Current);
 
     private bool AtName => !AtEnd && !IsBlank(Current) && !OwnCharacters.Contains(Current, StringComparison.Ordinal) && !AtComment;
 
-    public static bool IsBlank(char character) => char.IsWhiteSpace(character) || character is '\uFEFF' or '\u200B' or '\u2060';
+    public static bool IsBlank(char character) => char.IsWhiteSpace(character) || character is '\uFEFF' or '\u200B' or '\u2060' or '\u001A';
 
     public bool StartsWith(string expected) => string.CompareOrdinal(text, _index, expected, 0, expected.Length) == 0;
 
     public HoconSyntaxException Error(string message) => new(Here, message);
 
     /// <summary>Consumes the current character.</summary>
-    /// <exception cref="HoconSyntaxException">The character is a byte of another encoding.</exception>
+    /// <exception cref="HoconSyntaxException">The character comes from another encoding. Comments are not checked.</exception>
     public char Read()
     {
         var taken = text[_index];
-        if ((taken == '\0' || char.IsSurrogate(taken)) && EncodedText.ProblemAt(text, _index) is { } problem)
+        if (taken is '\0' or '\uFFFD')
         {
-            throw Error(problem);
+            throw Error("the text is not valid UTF-8; save the file as UTF-8");
         }
 
         _index++;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ClusterActors.Protocol;
 
 namespace ClusterActors.Core.Configuration.Hocon;
 
@@ -34,7 +33,8 @@ internal sealed class HoconFiles
             throw new HoconSyntaxException(origin, $"{file} includes itself: {circle}");
         }
 
-        var text = EncodedText.Read(ReadBytes(file, full, origin));
+        using var reader = new StreamReader(ReadBytes(file, full, origin));
+        var text = reader.ReadToEnd().ReplaceLineEndings("\n");
         _open.Push(full);
         var section = HoconParser.Parse(
             text, file, new HoconContext(within, (name, path, from) => Read(ResolveRelativeTo(file, name), path, from), _referencedRoots));
@@ -42,7 +42,7 @@ internal sealed class HoconFiles
         return section;
     }
 
-    private ReadOnlySpan<byte> ReadBytes(string file, string full, HoconOrigin origin)
+    private MemoryStream ReadBytes(string file, string full, HoconOrigin origin)
     {
         var left = MaxBytes - _bytes;
         _buffer = _buffer.Length > 0 ? _buffer : new byte[MaxBytes + 1];
@@ -63,7 +63,7 @@ internal sealed class HoconFiles
 
         _bytes += count;
         return count <= left
-            ? bytes[..count]
+            ? new MemoryStream(_buffer, 0, count)
             : throw new HoconSyntaxException(origin, $"with {file} the configuration exceeds the size limit of {SettingText.Of(MaxBytes)}");
     }
 

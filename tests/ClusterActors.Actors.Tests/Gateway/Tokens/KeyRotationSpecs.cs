@@ -52,7 +52,7 @@ public sealed class KeyRotationSpecs : IDisposable
         await using var node = await StartAsync(_files.Write("keys.pem", _old.Pem));
 
         _files.Write("keys.pem", "\n" + _new.Pem[..60]);
-        await PollUntilLoggedAsync(node, "the previous keys stay in use: line 2: the PUBLIC KEY has no line -----END PUBLIC KEY-----");
+        await PollUntilLoggedAsync(node, "the previous keys stay in use: line 2: the PEM block is damaged or cut off");
 
         Assert.Equal(101, await StatusAsync(node, _old.Token(Claims)));
         Assert.Equal(401, await StatusAsync(node, _new.Token(Claims)));

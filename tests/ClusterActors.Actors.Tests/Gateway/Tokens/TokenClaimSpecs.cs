@@ -146,8 +146,8 @@ public sealed class TokenClaimSpecs : IDisposable
         await using var node = await StartAsync(form switch
         {
             "certificates" => string.Join('\n', issuers.Select(each => authority.Issue(key: each.Key).ExportCertificatePem())),
-            "x5c" => KeySet([.. issuers.Select(each =>
-                $$"""{"kty":"{{(each.Key is RSA ? "RSA" : "EC")}}","kid":"k","x5c":["{{Convert.ToBase64String(authority.Issue(key: each.Key).RawData)}}"]}""")]),
+            "x5c" => KeySet([.. issuers.Select(each => (each.Key is RSA ? """{"kty":"RSA","kid":"k" """ : each.WebKey.TrimEnd('}'))
+                + $$""","x5c":["{{Convert.ToBase64String(authority.Issue(key: each.Key).RawData)}}"]}""")]),
             _ => KeySet([.. issuers.Select(each => each.WebKey)]),
         });
 
