@@ -14,7 +14,7 @@ internal static class PackageVersions
     private static readonly string[] Coupled =
     [
         "ClusterActors.Actors", "ClusterActors.Client", "ClusterActors.PostgreSql", "ClusterActors.Protocol", "ClusterActors.Rooms.PostgreSql",
-        "ClusterActors.SignalR", "ClusterActors.Store", "ClusterActors.Testing", "ClusterActors.Transport", "ClusterActors.Web",
+        "ClusterActors.SignalR", "ClusterActors.Testing", "ClusterActors.Web",
     ];
 
     /// <summary>Checks the assemblies that are loaded so far.</summary>

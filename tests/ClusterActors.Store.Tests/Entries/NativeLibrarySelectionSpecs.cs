@@ -33,7 +33,7 @@ public sealed class NativeLibrarySelectionSpecs
                 <RuntimeIdentifier>{runtime}</RuntimeIdentifier>
               </PropertyGroup>
               <ItemGroup><PackageReference Include="RocksDB" ExcludeAssets="compile;runtime" /></ItemGroup>
-              <Import Project="{root}/src/ClusterActors.Store/buildTransitive/ClusterActors.Store.targets" />
+              <Import Project="{root}/src/ClusterActors.Actors/buildTransitive/NativeLibraries.targets" />
             </Project>
             """);
 
