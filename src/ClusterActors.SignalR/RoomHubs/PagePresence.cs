@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using ClusterActors.Actors.Groups;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.Worker.Groups;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 

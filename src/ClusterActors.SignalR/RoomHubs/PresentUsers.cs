@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Actors.Groups;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
