@@ -16,7 +16,8 @@ public static class RoomRefusalExtensions
     /// </para>
     /// <para>
     /// The response loses the endpoint's cookies and headers, except those set in <c>OnStarting</c>. A refusal inside another exception, as from
-    /// <c>.Result</c>, is a failure.
+    /// <c>.Result</c>, is a failure. A refusal after <c>Response.BodyWriter.Complete()</c> aborts a response without a <c>Content-Length</c>, so use
+    /// <c>Response.CompleteAsync()</c>.
     /// </para>
     /// </remarks>
     /// <param name="app">The application.</param>

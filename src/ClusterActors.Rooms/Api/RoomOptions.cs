@@ -42,7 +42,8 @@ public sealed class RoomOptions
     /// <remarks>
     /// Attempts that do not reach the target are not counted. A call that is refused, or whose retry makes different calls to other rooms, is set
     /// aside immediately. With <see cref="int.MaxValue"/>, later calls wait for any other one. With any other value, a call whose handler has
-    /// changed other rooms is set aside before <see cref="KeyLifetime"/> ends, even with attempts left.
+    /// changed other rooms is set aside before <see cref="KeyLifetime"/> ends, even with attempts left. Without a limit, a call that keeps killing its
+    /// process stops running, but is not set aside, so it blocks later calls to its target.
     /// </remarks>
     public int MaxSendAttempts { get; set; } = 10;
 
