@@ -9,36 +9,9 @@ using ClusterActors.Node.Tests.Manual;
 namespace ClusterActors.PackageTests;
 
 /// <summary>The packages do what their pages say where there is no checkout: packed into a folder, and installed from there.</summary>
-public sealed class PackageSpecs : IClassFixture<PackageSpecs.Packages>
+[Collection(nameof(Packages))]
+public sealed class PackageSpecs
 {
-    /// <summary>All packages, in a folder that knows no other packages of this repository.</summary>
-    public sealed class Packages : IAsyncLifetime, IDisposable
-    {
-        private readonly ScratchFolder _folder = new();
-
-        public string Root => _folder.Path;
-
-        public string Output { get; private set; } = "";
-
-        public async Task InitializeAsync()
-        {
-            Output = await Programs.DotnetAsync(
-                Repository.Root, "pack", "-o", Within("packages"), "--artifacts-path", Within("build"), Tools.WithCompilerServer);
-            await File.WriteAllTextAsync(Within("nuget.config"), """
-                <configuration>
-                  <config><add key="globalPackagesFolder" value="cache" /></config>
-                  <packageSources><add key="packed" value="packages" /></packageSources>
-                </configuration>
-                """);
-        }
-
-        public Task DisposeAsync() => Task.CompletedTask;
-
-        public void Dispose() => _folder.Dispose();
-
-        public string Within(string name) => Path.Combine(Root, name);
-    }
-
     private static readonly string[] FreePorts = ["port=[0]", "clustersPort=0", "clustersServer=[]", "akkaPort=0", "http.port=0"];
 
     private readonly Packages _packages;
