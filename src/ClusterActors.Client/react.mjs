@@ -1,5 +1,4 @@
 // The hooks of "clusteractors/react". react.d.mts documents them.
-"use client";
 import { useMemo, useSyncExternalStore } from "react";
 
 const useStore = ({ subscribe, get }) => useSyncExternalStore(subscribe, get, get);
