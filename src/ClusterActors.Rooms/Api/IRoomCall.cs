@@ -5,7 +5,11 @@ namespace ClusterActors.Rooms;
 public interface IRoomCall;
 
 /// <summary>Marks a type as a call to a room. Calls and replies travel as JSON.</summary>
-/// <remarks>The room handles it in a public method named <c>Handle</c> or <c>HandleAsync</c>.</remarks>
+/// <remarks>
+/// The room handles it in a public method named <c>Handle</c> or <c>HandleAsync</c>. The build error CLA001 reports a call that its room does not
+/// handle. It finds the room's type only through locals, read-only members and non-virtual methods of one project, so test the calls whose room
+/// comes from a parameter or a collection. They fail at run time with <see cref="RoomError.Unknown"/>.
+/// </remarks>
 /// <typeparam name="TReply">The type of the reply. The method returns exactly this type, directly or in a <c>Task</c> or <c>ValueTask</c>.</typeparam>
 public interface IRoomCall<TReply>;
 
