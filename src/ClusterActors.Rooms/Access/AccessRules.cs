@@ -23,11 +23,14 @@ internal static class AccessRules
         };
 
     /// <summary>Returns the caller for whom a turn acts when it passes its caller on.</summary>
-    /// <remarks>A call from outside that names no caller may be any user's, so it does not get the rights of the server.</remarks>
+    /// <remarks>
+    /// A call from outside that names no caller may be any user's, so it does not get the rights of the server. A room names none only during
+    /// a user's call, so that call has no caller to pass on. A room of version 0.16 names the server instead.
+    /// </remarks>
     public static Caller CallerOf(RoomRequest? request) => request switch
     {
         { Body.Caller: { Kind: CallerKind.User } user } => user,
-        { Body: CallRequest or SubscribeRequest, Body.Caller.Kind: CallerKind.None, Callers: [] } => Caller.Of(null),
+        { Body: CallRequest or SubscribeRequest, Body.Caller.Kind: CallerKind.None } => request.Callers is [] ? Caller.Of(null) : Caller.None,
         _ => Caller.Server,
     };
 

@@ -33,6 +33,7 @@ public interface IRoomRef
     /// <remarks>
     /// Alarms, timers and one-way calls act for the server. A call from outside a room that names no caller counts as an anonymous user's.
     /// During a user's call, a reference to a room with <see cref="IRoomAccess"/> must name its caller, with this or with <see cref="AsServer"/>.
+    /// That includes the rooms that the user's call reaches through others. If one of those has named no caller, this names none either.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The calling code does not run in a room.</exception>
     IRoomRef AsCaller() => throw NotImplemented();

@@ -16,7 +16,7 @@ using ClusterActors.Rooms.Types;
 namespace ClusterActors.Rooms.Features;
 
 /// <summary>Checks and serializes the calls to one room.</summary>
-/// <remarks>The way of a call is in docs/contribute/source-map.md, "Three paths through the code".</remarks>
+/// <remarks>The way of a call is in docs/contribute/source-map.md, "Paths through the code".</remarks>
 internal sealed class RoomRef : IRoomRef
 {
     /// <summary>The maximum number of rooms that wait for each other in one chain of calls.</summary>
@@ -55,13 +55,12 @@ internal sealed class RoomRef : IRoomRef
 
     private RoomKey Key => new(_type.Name, Id);
 
-    /// <summary>The caller of a request that is made now. By default, jobs and the code of rooms act for the server.</summary>
+    /// <summary>The caller of a request that is made now. By default, jobs and the turns that no user has called act for the server.</summary>
     private Caller CurrentCaller =>
         Caller.Kind == CallerKind.None && (Attempt is not null || IsInTurnOfServer || (_type.HasRules && JobScope.IsActive)) ? Caller.Server : Caller;
 
-    // A user may choose the target of a turn, and must not get past its rules in that way.
-    private bool IsInTurnOfServer =>
-        RoomTurn.Current is { IsOver: false } turn && (!_type.HasRules || AccessRules.CallerOf(turn.Request).Kind == CallerKind.Server);
+    // A user may choose the target of a turn, and must not get past its rules in that way, or past those of a room that the target calls.
+    private static bool IsInTurnOfServer => RoomTurn.Current is { IsOver: false } turn && AccessRules.CallerOf(turn.Request).Kind == CallerKind.Server;
 
     /// <summary>The reader of the history; <see langword="null"/> if the room need not be asked.</summary>
     private CheckedReader? Reader => _type.HasRules && CurrentCaller is { Kind: not CallerKind.Server } caller
@@ -184,7 +183,8 @@ internal sealed class RoomRef : IRoomRef
     /// <summary>Returns the envelope that states the caller of a request that is made now.</summary>
     private Envelope? CallerEnvelope() => CurrentCaller switch
     {
-        { Kind: CallerKind.None } => null,
+        // A nested call needs an envelope for its key.
+        { Kind: CallerKind.None } => !_type.HasRules && RoomTurn.Current is { IsOver: false } ? new Envelope(Caller.None, IsRequired: false) : null,
         var caller when _type.HasRules => Envelope.ForRules(caller),
         var caller => new Envelope(caller, IsRequired: caller.Kind == CallerKind.User),
     };

@@ -138,8 +138,8 @@ internal sealed class RoomType
     /// <summary>Returns the refusal of a request that names no caller, although the type has access rules.</summary>
     public RoomException NoCaller() => new(
         RoomError.Refused,
-        $"The room {Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsCaller() in a room, "
-            + "or .AsServer() for the application itself.")
+        $"The room {Class.Name} has access rules, and the reference names no caller. Add .As(user) to it, or .AsServer() for the application itself. "
+            + "To pass a user on from room to room, add .AsCaller() in each room on the way.")
     {
         Code = RoomException.ForbiddenCode,
         IsDenial = true,

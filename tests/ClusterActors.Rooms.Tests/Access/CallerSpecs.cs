@@ -20,7 +20,7 @@ public class CallerSpecs
 
         Assert.Equal("ann", await rooms.Room.As("ann").CallAsync(say));
         Assert.Equal("server", await rooms.Room.AsServer().CallAsync(say));
-        Assert.Equal("server", await rooms.Room.As("eve").CallAsync(rooms.Script.Step((room, cancel) => room.Other("b").CallAsync(say, cancel))));
+        Assert.Equal("ann", await rooms.Room.As("ann").CallAsync(rooms.Script.Step((room, cancel) => room.Other("b").AsCaller().CallAsync(say, cancel))));
         await AccessSpecs.AssertForbiddenAsync(() => rooms.Room.As(null).CallAsync(say));
         await AccessSpecs.AssertForbiddenAsync(() => rooms.Room.CallAsync(say));
         Assert.True((await Assert.ThrowsAsync<RoomException>(() => rooms.Room.As(Expired).CallAsync(say))).IsDenial);

@@ -75,6 +75,24 @@ public sealed class ReadRuleSpecs : IAsyncLifetime
         await _room.AsServer().CallAsync(step);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Rooms_without_rules_on_the_way_do_not_turn_a_user_into_the_server(bool lastPassesCallerOn)
+    {
+        var read = _script.Step((_, cancel) => (lastPassesCallerOn ? Parcel.AsCaller() : Parcel).CallAsync(new GetAddress(), cancel));
+        var inSecond = _script.Step((room, cancel) => room.Other("c").AsCaller().CallAsync(read, cancel));
+        var unnamed = _script.Step((room, cancel) => room.Other("b").CallAsync(inSecond, cancel));
+
+        var refusal = await AssertForbiddenAsync(() => _room.As("eve").CallAsync(unnamed));
+        await AssertForbiddenAsync(() => _room.As("eve").CallAsync(_script.Step((room, cancel) => room.Other("b").CallAsync(read, cancel))));
+        await AssertForbiddenAsync(() => _room.CallAsync(unnamed));
+
+        Assert.Contains("each room on the way", refusal.Message, StringComparison.Ordinal);
+        Assert.Equal(Address, await _room.AsServer().CallAsync(unnamed));
+        Assert.Equal(Address, await _room.As("eve").CallAsync(_script.Step((room, cancel) => room.Other("b").AsServer().CallAsync(inSecond, cancel))));
+    }
+
     [Fact]
     public async Task A_one_way_call_and_an_alarm_that_a_user_has_caused_act_for_the_server()
     {
