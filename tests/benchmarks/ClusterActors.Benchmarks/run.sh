@@ -2,7 +2,7 @@
 # Measures whole servers and compares them with the goals; tests/benchmarks/README.md tells what and why.
 # usage: run.sh [reports] [echo-loop] [echo-threads] [async] [websocket] [uwebsockets] [wss] [idle] [scrape] [groups] [links] [secure-links]
 #               [commands] [threads] [authority] [failover] [rollout] [store-local] [store-one] [store-slow] [store-memory] [store-restore] [store-move]
-#               [fleet-store] [rooms] [postgresql] [hubs] [application] [weight] [growth] [ready] [baseline]      (none named: all)
+#               [fleet-store] [rooms] [postgresql] [hubs] [width] [application] [weight] [growth] [ready] [baseline]      (none named: all)
 # Exit status: 0 every goal was met, 1 one was missed, 2 something could not be measured.
 
 set -u -o pipefail
@@ -57,6 +57,7 @@ source "$here/store.sh"
 source "$here/fleet-store/parts.sh"
 source "$here/rooms.sh"
 source "$here/hubs.sh"
+source "$here/width.sh"
 source "$here/application/parts.sh"
 source "$here/weight.sh"
 source "$here/growth.sh"
@@ -414,7 +415,7 @@ is_baseline() { # VARIABLE : it must be empty, or name another build of a progra
 
 build() { # SCENARIO...
   local scenario
-  [[ $* != application ]] || return 0 # it builds all that it needs
+  [[ $* != application && $* != width ]] || return 0 # they build all that they need
   # Without libssl-dev only scenario wss cannot be measured.
   gcc -O2 -DTLS -o "$work/wireload" "$here/wire/wireload.c" -lssl -lcrypto 2>"$work/gcc.log" || gcc -O2 -o "$work/wireload" "$here/wire/wireload.c" || return 1
   gcc -O2 -pthread -o "$work/refserver" "$here/wire/refserver.c" \
@@ -445,7 +446,7 @@ print_table() {
 main() {
   local scenario
   local -a all=(reports echo-loop echo-threads async websocket uwebsockets wss idle scrape groups links secure-links commands threads authority failover rollout store-local store-one store-slow store-memory store-restore store-move
-    fleet-store rooms postgresql hubs application weight growth ready baseline) chosen=("$@")
+    fleet-store rooms postgresql hubs width application weight growth ready baseline) chosen=("$@")
   ((${#chosen[@]})) || chosen=("${all[@]}")
   for scenario in "${chosen[@]}"; do
     [[ " ${all[*]} " == *" $scenario "* ]] && continue
