@@ -1,4 +1,4 @@
-import { memo, useLayoutEffect, useRef, useState, type KeyboardEvent, type SubmitEvent } from "react";
+import { memo, useLayoutEffect, useState, type KeyboardEvent, type SubmitEvent } from "react";
 import { addCard, moveCard, type BoardRoom } from "./client.ts";
 import { moveByKey, useDrag } from "./moves.ts";
 import { Dialog, TextForm, useReport } from "./parts.tsx";
@@ -11,29 +11,26 @@ export function Columns({ room, board }: { room: BoardRoom; board: Board }) {
   const [editedId, setEditedId] = useState("");
   const [keyMove, setKeyMove] = useState<MoveCardInput>();
   const edited = board.cards[editedId];
+  const place = keyMove && placeOf(board, keyMove.id);
 
   function onKeyDown(event: KeyboardEvent) {
     const id = (event.target as HTMLElement).closest(".grip")?.parentElement?.dataset.card;
     const input = id && moveByKey(board, id, event.key);
     if (!input) return;
     event.preventDefault();
-    isFocusDue.current = true;
     setKeyMove(input);
     move(input);
   }
 
-  // A card in another column is a new element, which needs the focus again.
-  const isFocusDue = useRef(false);
+  // A card in another column is a new element, which needs the focus again. That lasts until the user moves the focus away.
   useLayoutEffect(() => {
-    const grip = isFocusDue.current && document.querySelector<HTMLElement>(`[data-column="${keyMove?.column}"] [data-card="${keyMove?.id}"] .grip`);
-    if (!grip) return;
-    isFocusDue.current = false;
-    grip.focus();
-    grip.scrollIntoView({ block: "nearest", inline: "nearest" });
-  });
+    const grip = keyMove && document.querySelector<HTMLElement>(`[data-card="${keyMove.id}"] .grip`);
+    grip?.focus();
+    grip?.scrollIntoView({ block: "nearest", inline: "nearest" });
+  }, [keyMove, place]);
 
   return <>
-    <div className="columns" data-dragging={drag !== undefined} onPointerDown={onPointerDown} onKeyDown={onKeyDown}>
+    <div className="columns" data-dragging={drag !== undefined} onPointerDown={onPointerDown} onKeyDown={onKeyDown} onBlur={() => setKeyMove(undefined)}>
       {board.columns.map(({ name, cards }) => {
         const isTarget = drag?.move?.column === name;
         return (
@@ -50,7 +47,7 @@ export function Columns({ room, board }: { room: BoardRoom; board: Board }) {
       })}
     </div>
     {drag && <div className="card ghost" style={drag.box}><b>{board.cards[drag.id]?.title}</b></div>}
-    <p className="unseen" role="status">{keyMove && placeOf(board, keyMove.id)}</p>
+    <p className="unseen" role="status">{place}</p>
     {edited && <CardDialog room={room} id={editedId} card={edited} onClose={() => setEditedId("")} />}
   </>;
 }
