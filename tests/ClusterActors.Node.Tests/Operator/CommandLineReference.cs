@@ -4,7 +4,6 @@ using System.CommandLine.Help;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using ClusterActors.Node.Operator;
-using ClusterActors.Node.Run;
 using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Node.Tests.Operator;
