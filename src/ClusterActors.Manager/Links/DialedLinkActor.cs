@@ -39,6 +39,7 @@ internal sealed class DialedLinkActor : DialedActor
     private readonly string _manager;
     private IActorRef _requester = ActorRefs.Nobody;
     private readonly PendingReplyQueue _pendingReplies = new();
+    private readonly ReleaseCheck _release = new();
     private bool _toCshBBrain;
     private bool _awaitsAnswer;
     private bool _isHeldBack;
@@ -204,7 +205,9 @@ internal sealed class DialedLinkActor : DialedActor
         else
         {
             _requester = ask.ReplyTo;
-            Connection.Output.WriteMessage(ask.Request);
+
+            // A manager could join the members that a query lists.
+            Connection.Output.WriteMessage(ask.Request is ClusterQuery query && !_release.HasPassed ? query with { Known = [] } : ask.Request);
             ExpectAnswer();
         }
     }
@@ -219,10 +222,16 @@ internal sealed class DialedLinkActor : DialedActor
 
     private void HandleMessage(Message message)
     {
+        if (!_release.Admits(message))
+        {
+            CloseWith(CloseCode.PolicyViolation, _release.Refusal!);
+            return;
+        }
+
         if (_authority.TryHandle(message, Self))
             return;
         if (message is Reply { Seq: { } seq } answer && seq.StartsWith(QuestionsActor.SeqPrefix, StringComparison.Ordinal))
-            _requester.Tell(new LinkEvents.Answered(seq, answer));
+            _requester.Tell(new LinkEvents.Answered(seq, _release.HasPassed || answer.Find("cluster") is null ? answer : ReleaseCheck.Undecided.ToReply(seq)));
         else if (message is Reply { Code: FailureCode.DuplicateNode } duplicate)
             _log.Warning("The manager at {Remote} reports: {Reason}", Connection.Remote, Wording.Quote(duplicate.Msg ?? "", Wording.SentenceCharacters));
         else if (message is Reply { IsDone: false } failed)

@@ -19,7 +19,7 @@ internal sealed class LeadershipCodec(IActorRef? authority, Connection connectio
     // Messages to a peer that does not read are dropped. The protocol resends all of them.
     private const int MaxPendingBytes = 64 * 1024;
 
-    // Distinguishes replies to these messages from command replies, including errors from a server without register support.
+    // Distinguishes replies to these messages from command replies.
     private const string NotificationSeq = "authority";
 
     /// <summary>Sends a message if it is a leadership message.</summary>

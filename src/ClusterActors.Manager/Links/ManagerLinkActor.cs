@@ -43,6 +43,7 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
     private readonly ReportOutbox _reports;
     private readonly RegisterRequestHandler _registers;
     private readonly ListedPeerCheck _peer;
+    private readonly ReleaseCheck _release = new();
     private LinkedServer? _server;
     private CommandRequest? _command;
     private bool _closeNotified;
@@ -182,11 +183,15 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
 
     protected override void OnPeerMessage(Message message)
     {
-        if (message is ReportMessage report && _relay is not null && _links.Manager.Current is not null)
+        if (_relay is not null && !_release.Admits(message))
+            RefuseRelease();
+        else if (message is ReportMessage report && _relay is not null && _links.Manager.Current is not null)
             HandleReport(report);
         else if (message is Reply reply)
             HandleReply(reply);
-        else if (!IsAdmitted && (_peer.Held is not null || message is AuthorityNote or AuthorityMove { Node: null } or ClusterQuery))
+        else if (message is ClusterQuery && _relay is not null && !(_release.HasPassed && IsAdmitted))
+            Connection.Output.WriteMessage(ReleaseCheck.Undecided.ToReply(message.Seq));
+        else if (!IsAdmitted && (_peer.Held is not null || message is AuthorityNote or AuthorityMove { Node: null }))
             HoldBack(message);
         else if (message is RegisterRequest register)
             Ask(register);
@@ -212,6 +217,14 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
             _reports.SendGathered(manager);
     }
 
+    private void RefuseRelease()
+    {
+        LogThrottle.Of(Context.System).Log(
+            Log, LogLevel.WarningLevel, $"release {Connection.Remote.Address}",
+            "Refused the node at {Remote}: {Reason}", $"{_server!.Ip}:{_server.ClustersPort}", _release.Refusal!);
+        CloseWith(CloseCode.PolicyViolation, _release.Refusal!);
+    }
+
     private void HoldBack(Message message)
     {
         switch (message)
@@ -219,11 +232,6 @@ internal sealed class ManagerLinkActor : RequestActor, IWithTimers
             case AuthorityNote { Action: LeadershipCodec.StatusAction } status:
                 _peer.Hold(status);
                 AdmitOrRefuse();
-                break;
-
-            // The peer must neither join this cluster nor form one beside it.
-            case ClusterQuery:
-                Connection.Output.WriteMessage(new ClusterAnswer([], Forming: true).ToReply(message.Seq));
                 break;
             case not AuthorityNote:
                 Connection.Output.WriteMessage(

@@ -15,6 +15,7 @@ public sealed class ClusterQuerySpecs
         await using var node = await TestNode.StartAsync(hocon);
         using var peer = await FramePeer.OpenAsync(node.ClusterPort);
 
+        await peer.SendTextAsync(Notices.Standing("127.0.0.1:9999", "w-2"));
         await peer.SendTextAsync("action=70&seq=7");
 
         Assert.Equal("action=1000&seq=7&cluster=&forming=0", await peer.ReadTextAsync());
@@ -37,6 +38,7 @@ public sealed class ClusterQuerySpecs
         // Holds no authority, since the other voter is not there: so it forms no cluster of its own first.
         await using var node = await TestNode.StartManagerAsync("akkaMember = on, clustersServer = [\"127.0.0.1:1\"]");
         using var peer = await FramePeer.OpenAsync(node.ClusterPort);
+        await peer.SendTextAsync(Notices.Standing("127.0.0.1:9999", "w-2"));
 
         // Membership begins after the port is open; who asks, asks again and again.
         var joining = node.HasLoggedAsync($"joining the Akka.Cluster through {Stranger}");
@@ -56,6 +58,7 @@ public sealed class ClusterQuerySpecs
         using var manager = new ManagerStub();
         await using var node = await TestNode.StartWorkerAsync([manager.Port], "akkaMember = on, report.interval = 1h");
         using var link = await manager.LinkAsync();
+        await link.SendTextAsync(Notices.Standing($"127.0.0.1:{manager.Port}", "m-1", role: 2));
 
         var first = await TakeQuestionAsync(link);
         await link.SendTextAsync($"action=2000&seq={first["seq"]}&code=unknown-action&msg=what");
