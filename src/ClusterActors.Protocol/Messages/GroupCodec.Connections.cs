@@ -49,7 +49,7 @@ internal sealed partial record GroupMessage
         init => Ticket = value;
     }
 
-    /// <summary>Whether this is a message for all members of a group, which version 0.6 understands too.</summary>
+    /// <summary>Whether this is a message for all members of a group, which has a shorter form on the wire.</summary>
     public bool IsPlain => Operation == GroupOperation.Send && Connection.Length == 0 && Except.IsEmpty;
 }
 
@@ -73,7 +73,7 @@ internal sealed record GroupRoster(int Count, ImmutableArray<string> Users, Immu
 
 internal static partial class GroupCodec
 {
-    /// <summary>The answer to <see cref="GroupContent.Interest"/> of a worker that knows every <see cref="GroupOperation"/>.</summary>
+    /// <summary>The answer to <see cref="GroupContent.Interest"/>. Version 0.16 sends no close to a worker that omits it.</summary>
     public const string KnowsOperations = "operations";
 
     private const byte OperationsKind = 8;

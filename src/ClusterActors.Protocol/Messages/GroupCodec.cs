@@ -11,7 +11,6 @@ internal static partial class GroupCodec
 {
     private const byte MessagesKind = 1;
     private const byte InterestKind = 2;
-    private const byte WhoKind = 3;
     private const byte KeptKind = 4;
     private const byte GapKind = 5;
     private const byte WithheldKind = 6;
@@ -115,10 +114,6 @@ internal static partial class GroupCodec
                 Write(writer, interest.Wanted);
                 Write(writer, interest.Unwanted);
                 break;
-            case GroupContent.Who who:
-                Write(writer, WhoKind);
-                Write(writer, who.Group);
-                break;
             case GroupContent.Kept kept:
                 Write(writer, KeptKind);
                 Write(writer, kept.Group);
@@ -158,7 +153,6 @@ internal static partial class GroupCodec
         {
             MessagesKind => new GroupContent.Messages(ReadMessages(ref reader)),
             InterestKind => new GroupContent.Interest(reader.Number(), reader.Byte() == 1, reader.Hashes(), reader.Hashes()),
-            WhoKind => new GroupContent.Who(reader.Name()),
             KeptKind => new GroupContent.Kept(reader.Name()),
             GapKind => new GroupContent.Gap(reader.Number(), reader.Byte() == 1, reader.Hashes()),
             WithheldKind => new GroupContent.Withheld(reader.Number(), reader.Byte() == 1, reader.Hashes()),
@@ -169,30 +163,6 @@ internal static partial class GroupCodec
             _ => null,
         };
         return reader.Failed || !reader.IsAtEnd ? null : read;
-    }
-
-    /// <summary>Writes the members of a group: the answer to <see cref="GroupContent.Who"/>.</summary>
-    /// <param name="count">The number of clients.</param>
-    /// <param name="users">The user names of the authenticated clients.</param>
-    public static byte[] WriteMembers(int count, IEnumerable<string> users)
-    {
-        ArgumentNullException.ThrowIfNull(users);
-        var writer = new ArrayBufferWriter<byte>();
-        Write(writer, count);
-        foreach (var user in users)
-            Write(writer, user);
-        return writer.WrittenSpan.ToArray();
-    }
-
-    /// <summary>Reads the members of a group. Returns <see langword="null"/> if the answer is malformed.</summary>
-    public static (int Count, ImmutableArray<string> Users)? ReadMembers(ReadOnlyMemory<byte> answer)
-    {
-        var reader = new Reader(answer);
-        var count = reader.Number();
-        var users = ImmutableArray.CreateBuilder<string>();
-        while (!reader.IsAtEnd && !reader.Failed)
-            users.Add(reader.Name());
-        return reader.Failed ? null : (count, users.DrainToImmutable());
     }
 
     /// <summary>Writes a message history, oldest first: the answer to <see cref="GroupContent.Kept"/>.</summary>

@@ -20,10 +20,6 @@ internal abstract partial record GroupContent
     /// <param name="Unwanted">The removed groups.</param>
     public sealed record Interest(int Number, bool IsComplete, ImmutableArray<ulong> Wanted, ImmutableArray<ulong> Unwanted) : GroupContent;
 
-    /// <summary>Requests the receiver's members of a group. See <see cref="GroupCodec.WriteMembers"/> for the answer.</summary>
-    /// <param name="Group">Name of the group.</param>
-    public sealed record Who(string Group) : GroupContent;
-
     /// <summary>Requests the message history of a group. See <see cref="GroupCodec.WriteKept"/> for the answer.</summary>
     /// <param name="Group">Name of the group.</param>
     public sealed record Kept(string Group) : GroupContent;

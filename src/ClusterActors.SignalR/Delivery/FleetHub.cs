@@ -271,10 +271,7 @@ internal sealed class FleetHub
         var (id, failure) = await _large.StoreAsync(node, connectionId, envelope, cancellation).ConfigureAwait(false);
         if (failure is { Code: FailureCode.Refused or FailureCode.NoCapacity or FailureCode.OutOfRange })
         {
-            throw new ArgumentException(
-                $"The message has {envelope.Length} bytes, and {node} does not take it: {failure.Reason}. "
-                    + $"Workers before version 0.8 take {_large.MaxWholeBytes} bytes "
-                + "(connection.maxMessageBytes less the header).");
+            throw new ArgumentException($"The message has {envelope.Length} bytes, and {node} does not take it: {failure.Reason}.");
         }
 
         // After a failed transfer the notice names no message. If the connection still exists, its worker then reports the loss.

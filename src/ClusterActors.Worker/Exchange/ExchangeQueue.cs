@@ -41,9 +41,6 @@ internal sealed class ExchangeQueue(QueueOptions options)
     /// <summary>Whether the worker is unreachable or has stopped confirming. The queue then holds no sender's budget.</summary>
     public bool IsStalled { get; private set; }
 
-    /// <summary>Whether numbered requests are held back.</summary>
-    public bool IsPaused { get; set; }
-
     /// <summary>Whether no further question is accepted.</summary>
     public bool IsFull => _questions >= MaxQuestions || _questionBytes >= MaxQuestionBytes;
 
@@ -255,7 +252,7 @@ internal sealed class ExchangeQueue(QueueOptions options)
         // Urgent questions leave room for numbered requests, because the peer's reply may wait for those.
         if (_urgent.Count > 0 && _inFlight.Count - _numberedInFlight < Window - options.NumberedWindow)
             return TakeFirst(_urgent);
-        var mayNumber = !IsPaused && _numberedInFlight < options.NumberedWindow;
+        var mayNumber = _numberedInFlight < options.NumberedWindow;
         if (_gap is { WasSent: false })
             return mayNumber ? _gap : null;
         return _waiting.First is { } first && (mayNumber || first.Value is QueuedQuestion) ? TakeFirst(_waiting) : null;

@@ -24,7 +24,7 @@ internal sealed class Census
         foreach (var other in others)
         {
             if (fleet.Find(other) is { IsSilent: false } peer)
-                census.Ask(peer, isOld: peer.KnowsOperations == false);
+                census.Ask(peer);
             else
                 census.Add(other, null);
         }
@@ -32,23 +32,11 @@ internal sealed class Census
         return roster => census.Add(node, roster);
     }
 
-    private static GroupRoster? Read(ReadOnlyMemory<byte> answer, bool isOld) =>
-        !isOld ? GroupCodec.ReadRoster(answer) : GroupCodec.ReadMembers(answer) is var (count, users) ? new GroupRoster(count, users, []) : null;
-
-    // Version 0.6 has no connection ids, and rejects the newer question as out of range.
-    private void Ask(GroupPeer peer, bool isOld) => _fleet.Ask(
+    private void Ask(GroupPeer peer) => _fleet.Ask(
         peer,
-        isOld ? new GroupContent.Who(_question.Group) : new GroupContent.Roster(_question.Group, _question.IsCountOnly),
+        new GroupContent.Roster(_question.Group, _question.IsCountOnly),
         _question.Timeout,
-        reply =>
-        {
-            if (reply.Answer is { } answer)
-                Add(peer.Node, Read(answer.Payload, isOld));
-            else if (reply.Code == FailureCode.OutOfRange && !isOld)
-                Ask(peer, isOld: true);
-            else
-                Add(peer.Node, reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction || peer.Link.HasLeft ? GroupRoster.Empty : null);
-        });
+        reply => Add(peer.Node, reply.Answer is { } answer ? GroupCodec.ReadRoster(answer.Payload) : peer.Link.HasLeft ? GroupRoster.Empty : null));
 
     private void Add(string node, GroupRoster? roster)
     {

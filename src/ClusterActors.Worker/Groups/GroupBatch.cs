@@ -33,14 +33,10 @@ internal sealed class GroupBatch : NumberedExchange
     /// <param name="delivery">Held until the worker has confirmed the batch or has stalled.</param>
     /// <param name="maxBytes">The size of a batch, unless it has only one message.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="mayMix">
-    /// Whether plain messages may share a batch with other operations. Version 0.6 rejects such a batch as a whole.
-    /// </param>
-    public static void Append(ExchangeQueue queue, GroupMessage message, Delivery? delivery, int maxBytes, TimeSpan now, bool mayMix)
+    public static void Append(ExchangeQueue queue, GroupMessage message, Delivery? delivery, int maxBytes, TimeSpan now)
     {
         var weight = message.Payload.Length + (message.Group.Length * 3) + SizeOfIds(message) + MessageOverhead;
-        if (queue.OpenTail is GroupBatch tail && tail._weight + weight <= maxBytes && now - tail.FirstAt < MaxSpan
-            && (mayMix || tail._messages is [] || IsForAnyVersion(tail._messages[^1].Message) == IsForAnyVersion(message)))
+        if (queue.OpenTail is GroupBatch tail && tail._weight + weight <= maxBytes && now - tail.FirstAt < MaxSpan)
         {
             tail.Add(message, queue.IsStalled ? null : delivery, weight);
             queue.Extend(tail, weight, now);
@@ -99,8 +95,6 @@ internal sealed class GroupBatch : NumberedExchange
     }
 
     private static bool IsAt(string node, string connectionId) => ConnectionIds.TryGetNode(connectionId, out var holder) && holder == node;
-
-    private static bool IsForAnyVersion(GroupMessage message) => message is { Operation: GroupOperation.Send, Connection: "" };
 
     private void Add(GroupMessage message, Delivery? delivery, int weight)
     {

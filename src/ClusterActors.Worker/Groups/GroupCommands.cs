@@ -113,9 +113,6 @@ internal sealed record GroupsSettings
     /// <summary>The exchange actor, which receives what other workers send and calls the handler.</summary>
     public required IActorRef Exchange { get; init; }
 
-    /// <summary>Whether group messages also go to the handlers of 0.5 workers, which have no groups.</summary>
-    public bool NotifiesOldHandlers { get; init; }
-
     /// <summary>Bytes that fit into one message between workers.</summary>
     public required int MaxBytes { get; init; }
 

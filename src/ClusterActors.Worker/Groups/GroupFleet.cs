@@ -20,8 +20,6 @@ internal sealed class GroupFleet
     private const int MaxBatchBytes = 256 * 1024;
     private const int MaxGroupsPerRequest = 4096;
 
-    private static readonly TimeSpan OldWorkerTimeout = TimeSpan.FromSeconds(10);
-
     private readonly Dictionary<string, GroupPeer> _peers = new(StringComparer.Ordinal);
     private readonly UndiscoveredSends _sent = new();
     private readonly GroupsSettings _settings;
@@ -42,8 +40,6 @@ internal sealed class GroupFleet
         var groupsPerRequest = Math.Min(MaxGroupsPerRequest, settings.MaxBytes / (2 * sizeof(ulong)));
         roster.Joined += link =>
         {
-            // A worker of version 0.5 would reject the batches, so they wait for its first answer.
-            link.Queue.IsPaused = true;
             foreach (var batch in link.Queue.Unconfirmed.Cast<GroupBatch>())
                 batch.Narrow(link.To);
             var peer = new GroupPeer(link, new InterestSender(own, groupsPerRequest), _sent.MissedWith(roster.Undiscovered)) { ConfirmedAt = options.Now() };
@@ -81,7 +77,7 @@ internal sealed class GroupFleet
             return;
         var (group, undiscovered) = (GroupCodec.Hash(message.Group), _roster.BeginSend(now));
         if (undiscovered is not null)
-            GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
+            GroupBatch.Append(undiscovered, message, null, _batchBytes, now);
         _sent.Add(group, undiscovered, now);
         var keeper = message.Id.Length > 0 ? FindKeeper(group, now) : null;
         foreach (var peer in _peers.Values)
@@ -92,10 +88,7 @@ internal sealed class GroupFleet
                 continue;
             }
 
-            if (message.Operation == GroupOperation.Close && IsTooOldToClose(peer))
-                _roster.ReportDropped(peer.Link, 1, "it runs a version before 0.7, which cannot disconnect a user for a backend");
-            else
-                Send(peer, peer.WithWithheldAge(GroupBatch.For(peer.Node, message), group, now), delivery, now);
+            Send(peer, peer.WithWithheldAge(GroupBatch.For(peer.Node, message), group, now), delivery, now);
         }
     }
 
@@ -111,14 +104,12 @@ internal sealed class GroupFleet
         // The worker may have started since the last list. It then begins with a copy of this queue.
         _roster.Discovery.Expire(now);
         if (_roster.BeginSend(now) is { } undiscovered)
-            GroupBatch.Append(undiscovered, message, null, _batchBytes, now, mayMix: false);
+            GroupBatch.Append(undiscovered, message, null, _batchBytes, now);
     }
 
-    /// <summary>Whether a worker is known to have no connections with ids: it has left, is lost, is not listed, or runs version 0.5.</summary>
+    /// <summary>Whether a worker is known to have no connections with ids: it has left, is lost or is not listed.</summary>
     public bool IsGone(string node) =>
-        Find(node) is { } peer
-            ? peer.Link.HasLeft || peer.Link.IsLost || peer.KnowsGroups == false
-            : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
+        Find(node) is { } peer ? peer.Link.HasLeft || peer.Link.IsLost : _roster.Discovery is { WasComplete: true, IsRefreshing: false };
 
     /// <summary>Handles <see cref="GroupCommands.Confirm"/>.</summary>
     public void Confirm(GroupMessage message, Action<IReadOnlyList<string>> completed)
@@ -134,22 +125,14 @@ internal sealed class GroupFleet
 
         var concerned = CandidatePeersFor(message.Group).ConvertAll(peer => peer.Node);
         var known = _peers.Keys.ToHashSet(StringComparer.Ordinal);
-        _links.Confirm(IsConcerned, needsList: false, unconfirmed => completed(
-        [
-            .. unconfirmed
-                .Union(_peers.Values.Where(peer => message.Operation == GroupOperation.Close && IsTooOldToClose(peer) && IsConcerned(peer.Link))
-                    .Select(peer => peer.Node))
-                .Order(StringComparer.Ordinal),
-        ]));
-
-        bool IsConcerned(WorkerLink link) => concerned.Contains(link.To) || !known.Contains(link.To);
+        _links.Confirm(link => concerned.Contains(link.To) || !known.Contains(link.To), needsList: false, completed);
     }
 
     /// <summary>The workers that may have members or history of a group.</summary>
     public List<GroupPeer> CandidatePeersFor(string group)
     {
         var (hash, now) = (GroupCodec.Hash(group), _options.Now());
-        return [.. _peers.Values.Where(peer => peer.KnowsGroups != false && !peer.Link.HasLeft && (peer.IsSilent || peer.Wants(hash, now)))];
+        return [.. _peers.Values.Where(peer => !peer.Link.HasLeft && (peer.IsSilent || peer.Wants(hash, now)))];
     }
 
     /// <summary>Asks a worker a question, which overtakes the queued messages.</summary>
@@ -160,54 +143,15 @@ internal sealed class GroupFleet
     public void Ask(GroupPeer peer, GroupContent question, TimeSpan timeout, Action<ExchangeReply> replied) =>
         _links.Ask(peer.Node, GroupBatch.ToRequest(question), timeout, new CallbackWaiter(replied), isUrgent: true);
 
-    /// <summary>Records whether a worker supports groups, and sends what has waited for that.</summary>
-    public void SetKnowsGroups(GroupPeer peer, bool knowsGroups)
-    {
-        if (peer.KnowsGroups == knowsGroups)
-            return;
-        peer.KnowsGroups = knowsGroups;
-        var queue = peer.Link.Queue;
-        queue.IsPaused = !knowsGroups;
-        if (knowsGroups)
-        {
-            _links.Send(peer.Link, _options.Now());
-            return;
-        }
-
-        foreach (var message in queue.RemoveNumbered().Cast<GroupBatch>().SelectMany(batch => batch.Messages))
-            SendToOldWorker(peer, message);
-    }
-
-    private static bool IsTooOldToClose(GroupPeer peer) => peer.KnowsOperations == false || peer.KnowsGroups == false;
-
     private void Send(GroupPeer peer, GroupMessage message, Delivery? delivery, TimeSpan now)
     {
-        if (peer.KnowsGroups == false)
-        {
-            SendToOldWorker(peer, message);
-            return;
-        }
-
-        GroupBatch.Append(peer.Link.Queue, message, delivery, _batchBytes, now, mayMix: peer.KnowsOperations == true);
+        GroupBatch.Append(peer.Link.Queue, message, delivery, _batchBytes, now);
         _links.Send(peer.Link, now);
     }
 
     // History must outlive this worker, even if no other worker has a member.
     private GroupPeer? FindKeeper(ulong group, TimeSpan now) =>
-        _peers.Values.Any(peer => peer is { KnowsGroups: not false, IsSilent: false } && peer.Wants(group, now))
+        _peers.Values.Any(peer => !peer.IsSilent && peer.Wants(group, now))
             ? null
-            : _peers.Values.Where(peer => peer is { KnowsGroups: true, IsSilent: false }).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group);
-
-    // The chat of version 0.5 takes these messages in OnExchange.
-    private void SendToOldWorker(GroupPeer peer, GroupMessage message)
-    {
-        if (!_settings.NotifiesOldHandlers || !message.IsPlain)
-            return;
-        var request = new ExchangeRequest(message.IsText, message.Payload);
-        _links.Ask(peer.Node, request, OldWorkerTimeout, new CallbackWaiter(reply =>
-        {
-            if (reply.Code is not (null or FailureCode.Refused))
-                _roster.ReportDropped(peer.Link, 1, $"it runs version 0.5, and the request failed ({reply.Code})");
-        }));
-    }
+            : _peers.Values.Where(peer => peer is { HasAnswered: true, IsSilent: false }).MinBy(peer => GroupCodec.Hash(peer.Node) ^ group);
 }

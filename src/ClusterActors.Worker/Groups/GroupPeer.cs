@@ -25,11 +25,8 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender, SendTime
     /// <summary>Tells it which groups are wanted here.</summary>
     public InterestSender InterestSender => sender;
 
-    /// <summary>Whether it supports groups, which version 0.5 does not; <see langword="null"/> until it has answered.</summary>
-    public bool? KnowsGroups { get; set; }
-
-    /// <summary>Whether it supports connection ids, which version 0.6 does not; <see langword="null"/> until it has answered.</summary>
-    public bool? KnowsOperations { get; set; }
+    /// <summary>Whether it has ever confirmed a list of wanted groups, or sent its own.</summary>
+    public bool HasAnswered { get; set; }
 
     /// <summary>When the next heartbeat is due.</summary>
     public TimeSpan HeartbeatAt { get; set; }
@@ -62,7 +59,7 @@ internal sealed class GroupPeer(WorkerLink link, InterestSender sender, SendTime
 
     /// <summary>Whether the messages of a group must go to it.</summary>
     public bool Wants(ulong group, TimeSpan now) =>
-        KnowsGroups == false || now - _lastReceivedAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
+        now - _lastReceivedAt > InterestLifetime || _interest.Wants(group) || _pinned.ContainsKey(group);
 
     /// <summary>Whether it has named a group. Unlike <see cref="Wants"/>, this is false while its list is unknown.</summary>
     public bool HasAskedFor(ulong group) => _interest.Contains(group);

@@ -398,10 +398,6 @@ internal sealed class GroupsActor : PartActor
             case GroupContent.Interest interest:
                 received.Reply(ApplyInterest(peer, interest, now));
                 break;
-            case GroupContent.Who who:
-                _settings.Clients.Count(
-                    LanesOf(who.Group), isCountOnly: false, here => received.Reply(Binary(GroupCodec.WriteMembers(here.Count, TakeWithinLimit(here.Users)))));
-                break;
             case GroupContent.Roster roster:
                 _settings.Clients.Count(
                     LanesOf(roster.Group), roster.IsCountOnly, here => received.Reply(Binary(GroupCodec.WriteRoster(here, _settings.MaxBytes))));
@@ -430,9 +426,9 @@ internal sealed class GroupsActor : PartActor
         if (peer is null)
             return GroupCodec.KnowsOperations;
         var isTaken = peer.ApplyInterest(interest, now);
-        if (peer.KnowsGroups != true || interest.Number == 0)
+        if (!peer.HasAnswered || interest.Number == 0)
         {
-            _fleet.SetKnowsGroups(peer, true);
+            peer.HasAnswered = true;
             _publisher.Retry(peer);
         }
 
@@ -505,11 +501,5 @@ internal sealed class GroupsActor : PartActor
             Users = [.. names.Select(GroupName.ToUser).OfType<string>()],
             Connections = [.. connections.Select(each => each.Key).Order(StringComparer.Ordinal)],
         }));
-    }
-
-    private IEnumerable<string> TakeWithinLimit(IEnumerable<string> users)
-    {
-        var bytes = _settings.MaxBytes;
-        return users.TakeWhile(user => (bytes -= (user.Length * 3) + sizeof(ushort)) > 0);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class HistorySync(GroupsSettings settings, MessageHistory kept, 
             {
                 if (reply.Answer is { } answer && GroupCodec.ReadKept(answer.Payload) is { } messages)
                     answers.Add(new FetchedHistory(peer.Node, messages, clock()));
-                else if (peer.KnowsGroups != false)
+                else
                     missing.Add(peer);
                 CountDown();
             });
@@ -105,7 +105,7 @@ internal sealed class HistorySync(GroupsSettings settings, MessageHistory kept, 
         (_unreportedSince, _nextReportAt) = (null, now + MinDelay);
         if (kept.Bytes == 0)
             return;
-        foreach (var peer in fleet.Peers.Where(peer => peer is { KnowsGroups: true, IsSilent: false }))
+        foreach (var peer in fleet.Peers.Where(peer => peer is { HasAnswered: true, IsSilent: false }))
             fleet.Ask(peer, new GroupContent.Delay(WireAge.Of(now - since)), FetchTimeout, static _ => { });
     }
 

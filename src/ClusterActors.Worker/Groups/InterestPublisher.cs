@@ -35,9 +35,6 @@ internal sealed class InterestPublisher
     // What the first question about withheld messages allows for its round trip.
     private static readonly TimeSpan ExpectedRoundTrip = TimeSpan.FromMilliseconds(250);
 
-    // A worker of version 0.5 may have been upgraded by then.
-    private static readonly TimeSpan OldWorkerInterval = TimeSpan.FromSeconds(60);
-
     private readonly Queue<Waiter> _waiters = [];
     private readonly GroupsSettings _settings;
     private readonly LinkOptions _options;
@@ -217,8 +214,7 @@ internal sealed class InterestPublisher
         });
     }
 
-    private static bool HasNotConfirmed(GroupPeer peer, LocalGroup group) =>
-        peer.KnowsGroups != false && peer.InterestSender.ConfirmedVersion < group.WantedSince;
+    private static bool HasNotConfirmed(GroupPeer peer, LocalGroup group) => peer.InterestSender.ConfirmedVersion < group.WantedSince;
 
     private bool IsPublished(LocalGroup? group)
     {
@@ -279,7 +275,7 @@ internal sealed class InterestPublisher
 
         // This question precedes the first list, and a slow answer does not repeat it. With that list, the worker begins to withhold the
         // messages of other groups, and cannot tell all of those from the groups here.
-        if (peer is { KnowsGroups: not false, EarlierJoins: { IsQueryPending: false } earlier })
+        if (peer.EarlierJoins is { IsQueryPending: false } earlier)
             AskForWithheld(peer, earlier, earlier.Version, RequestTimeout);
         _fleet.Ask(peer, peer.InterestSender.Next(), RequestTimeout, reply => HandleReply(peer, reply));
         return true;
@@ -288,24 +284,15 @@ internal sealed class InterestPublisher
     private void HandleReply(GroupPeer peer, ExchangeReply reply)
     {
         var now = _options.Now();
-        if (reply.IsAnswered)
-            peer.KnowsOperations = reply.Text == GroupCodec.KnowsOperations;
         peer.InterestSender.Answered(reply.IsAnswered);
         if (reply.IsAnswered || reply.Code == FailureCode.Conflict)
         {
             peer.IsSilent = false;
-            _fleet.SetKnowsGroups(peer, true);
+            peer.HasAnswered = true;
             if (reply.IsAnswered)
                 Confirmed(peer, now);
             if (peer.InterestSender.IsSendingFullList || !reply.IsAnswered)
                 Update(peer);
-        }
-        else if (reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction)
-        {
-            if (peer.KnowsGroups != false)
-                _options.Log.Info("{Node} does not support groups, which need version 0.6: its clients get no group messages", peer.Node);
-            _fleet.SetKnowsGroups(peer, false);
-            peer.HeartbeatAt = peer.PausedUntil = now + OldWorkerInterval;
         }
         else
         {
@@ -342,9 +329,9 @@ internal sealed class InterestPublisher
                 return;
             }
 
-            // Version 0.6 rejects the question as out of range. After any other failure it is repeated.
+            // After a failure the question is repeated.
             late.IsQueryPending = false;
-            var isSettled = (reply.IsAnswered || reply.Code == FailureCode.OutOfRange) && late.Version == version;
+            var isSettled = reply.IsAnswered && late.Version == version;
             if (isSettled && ReferenceEquals(late, peer.EarlierJoins))
                 peer.EarlierJoins = null;
             else if (isSettled)

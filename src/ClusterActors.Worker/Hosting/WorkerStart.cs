@@ -131,7 +131,6 @@ internal sealed class WorkerStart
             IsAlone = !Settings.ClustersSwitch,
             Gateway = _node.GetActor<GatewayActor>(),
             Exchange = exchange,
-            NotifiesOldHandlers = _handler is ChatHandler,
             MaxBytes = _host.MaxPayloadBytes,
             HistoryLength = limits.KeepMessages,
             KeptBytes = limits.KeepMemory,

@@ -15,7 +15,6 @@ public class GroupContentSpecs
     {
         { new GroupContent.Messages([Message]), [1, .. "\0\u0003tea\u0001\0\u00017\0\u0003w-1\0\0\0\u0005\0\0\0\u0002hi"u8] },
         { new GroupContent.Interest(3, true, [1], [2, 3]), [2, 0, 0, 0, 3, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 2, 0, 0, 0, 0, 0, 0, 0, 3] },
-        { new GroupContent.Who("ü"), [3, 0, 2, 0xc3, 0xbc] },
         { new GroupContent.Kept("tea"), [4, .. "\0\u0003tea"u8] },
         { new GroupContent.Gap(9, false, [2]), [5, 0, 0, 0, 9, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 2] },
         { new GroupContent.Withheld(9, true, []), [6, 0, 0, 0, 9, 1, 0, 0, 0, 0] },
@@ -45,13 +44,9 @@ public class GroupContentSpecs
     public void Reading_arbitrary_bytes_does_not_throw(byte kind, byte[] bytes) => _ = GroupCodec.Read((byte[])[(byte)(kind % 8), .. bytes ?? []]);
 
     [Property]
-    public void Member_lists_and_message_history_round_trip(NonNull<string>[] names, int count)
+    public void Message_history_round_trips(NonNull<string>[] names, int count)
     {
         string[] users = [.. names.Select(name => Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(name.Get)))];
-        var read = GroupCodec.ReadMembers(GroupCodec.WriteMembers(count & int.MaxValue, users))!.Value;
-        Assert.Equal(count & int.MaxValue, read.Count);
-        Assert.Equal(users, read.Users);
-
         ImmutableArray<GroupMessage> messages = [.. users.Select(user => Message with { Group = user, Payload = Encoding.UTF8.GetBytes(user), Age = count & int.MaxValue })];
         Assert.Equal(GroupCodec.WriteKept(messages), GroupCodec.WriteKept(GroupCodec.ReadKept(GroupCodec.WriteKept(messages))!.Value));
     }

@@ -116,7 +116,7 @@ public class ChatHandlerSpecs
     }
 
     [Fact]
-    public void Events_from_workers_of_version_0_5_reach_only_local_members()
+    public void Events_from_an_exchange_reach_only_local_members()
     {
         var (ann, bo) = (_here.Enter("tea", "Ann"), _there.Enter("tea", "Bo"));
         _ = (ann.Heard(), bo.Heard());
