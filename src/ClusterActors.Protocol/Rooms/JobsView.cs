@@ -8,14 +8,12 @@ namespace ClusterActors.Protocol.Rooms;
 /// <param name="Next">Where the next page begins; null after the last. A page that has one can be short or empty.</param>
 /// <param name="Schedules">All schedules, or the one that was changed.</param>
 /// <param name="Count">How many jobs were changed.</param>
-/// <param name="Outdated">The workers that run version 0.9 or older. Their jobs can be missing, and cannot be changed.</param>
 /// <param name="Failure">Why the request was not, or not completely, carried out.</param>
 internal sealed record JobsView(
     ListedJob[]? Jobs = null,
     string? Next = null,
     RoomSchedule[]? Schedules = null,
     int? Count = null,
-    string[]? Outdated = null,
     JobsFailure? Failure = null)
 {
     private const string Name = "jobs";

@@ -28,7 +28,7 @@ internal sealed record RoomCall(
 /// <param name="Unconfirmed">How many further calls are retried only with <see cref="RoomsRequest.IsConfirmed"/>.</param>
 internal sealed record ResolvedCalls(int Count, string? Problem = null, int Unconfirmed = 0)
 {
-    public static ResolvedCalls NotDone { get; } = new(0, "No worker did it. That needs a worker with rooms, and version 0.9 on all nodes.");
+    public static ResolvedCalls NotDone { get; } = new(0, "No worker did it. That needs a worker with rooms.");
 }
 
 /// <summary>The subscribers of a room.</summary>

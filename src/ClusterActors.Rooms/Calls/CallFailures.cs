@@ -34,10 +34,7 @@ internal readonly struct CallFailures(RoomKey room, RequestBody body, CallEffect
     public RoomException OfReply(RoomReply reply, bool mayHaveHappened)
     {
         var (error, type) = reply.ErrorType == RoomReply.CycleType ? (RoomError.Cycle, null) : (ErrorOf(reply.Status), reply.ErrorType);
-        var problem = reply.Error ?? $"The room replied with status {reply.Status}.";
-        if (reply.Status == RoomStatus.Unknown && body.Envelope is { IsRequired: true })
-            problem += " A worker of version 0.9 or earlier runs no call with a key or a caller, so finish an upgrade before you use them.";
-        return Of(error, problem, mayHaveHappened, type);
+        return Of(error, reply.Error ?? $"The room replied with status {reply.Status}.", mayHaveHappened, type);
     }
 
     public RoomException OfUnreadableResult(Exception failure) => OutOfMemory.HasCaused(failure)

@@ -141,7 +141,7 @@ internal static class RequestAnswers
                 Decide(room, request, decide.Decision);
                 break;
             case UnusableRequest unusable:
-                room.Refuse(request, unusable.Status, unusable.Problem);
+                room.Refuse(request, RoomStatus.Failed, unusable.Problem);
                 break;
             case KeepAliveRequest or UnknownRequest:
                 throw new UnreachableException($"The mailbox has admitted {request.Body.Name}.");

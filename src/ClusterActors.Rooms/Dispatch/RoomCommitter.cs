@@ -106,7 +106,7 @@ internal sealed class RoomCommitter(RoomFeatures features, LoadedRoom room)
         try
         {
             // The receipts, the keys and the positions are in the same write as the state (R8, R9).
-            RoomRecordJson.Write(buffer, record, room.Receipts, room.Type.HasRules);
+            RoomRecordJson.Write(buffer, record, room.Receipts);
 
             // An application's own store may keep the bytes, and any store may still read them after a failure.
             var json = Context.Node.Store is IBuiltInRoomStore ? buffer.Written : buffer.Written.ToArray();

@@ -192,10 +192,10 @@ internal sealed class JobRecovery(RoomContext context, RoomClock clock)
             var resume = new ResumeRequest(visit.Marker?.Token ?? WakeRequest.NoEntry);
             return await context.Caller.AskAsync<int>(visit.Room, resume, cancel).ConfigureAwait(false) != 0;
         }
-        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
+        catch (RoomException failure) when (
+            failure.Error == RoomError.Unknown && visit.Marker is { } marker && IndexEntry.Of(marker) is IndexEntry.WorkMarker { HasActiveJobs: false })
         {
-            // The room is on a worker of version 0.9, which keeps it running with ordinary entries once it has written its record.
-            await context.Caller.SendAsync(visit.Room, new WakeRequest(WakeRequest.NoEntry), cancel).ConfigureAwait(false);
+            // No worker has the room's type, and no job waits for one.
             return true;
         }
     }

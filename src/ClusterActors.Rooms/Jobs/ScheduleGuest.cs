@@ -123,10 +123,9 @@ internal sealed class ScheduleGuest(RoomContext context, JobRunner runner, Sched
                 isHeld = await room.CallAsync(new ScheduleRoom.Renew(claim), ended).ConfigureAwait(false);
                 askedAt = now;
             }
-            catch (RoomException failure)
+            catch (RoomException)
             {
-                // Version 0.9 does not know the claim, and may start the run itself.
-                isHeld &= failure.Error != RoomError.Unknown;
+                // The run is cancelled unless a later renewal succeeds in time.
             }
         }
     }

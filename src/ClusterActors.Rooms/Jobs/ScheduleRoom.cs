@@ -19,9 +19,6 @@ internal sealed class ScheduleRoom(Schedules schedules) : Room<ScheduleState>
 
     public sealed record Standing(ScheduleStatus Status, bool NeedsGuest);
 
-    /// <summary>What version 0.9 sends and understands instead of <see cref="Offer"/>.</summary>
-    public sealed record Refresh : IRoomCall;
-
     public sealed record RunNow : IRoomCall<ScheduleStatus>;
 
     public sealed record SetPaused(bool IsPaused) : IRoomCall<ScheduleStatus>;
@@ -135,8 +132,6 @@ internal sealed class ScheduleRoom(Schedules schedules) : Room<ScheduleState>
         Settle();
         return new Standing(Status, NeedsGuest: Own is null);
     }
-
-    public void Handle(Refresh call) => Settle();
 
     public ScheduleStatus Handle(RunNow call)
     {

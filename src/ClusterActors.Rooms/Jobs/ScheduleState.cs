@@ -86,7 +86,7 @@ internal sealed record ScheduleState(string Cron, string Zone, DateTimeOffset? N
         ? this with { LastProblem = null, LastSuccess = now, Guest = Guest is { Outcome: GuestOutcome.Running } ? Guest : null }
         : this with { LastProblem = error, LastFailure = now, LastError = error };
 
-    /// <summary>Returns when the room must act next. During a run there is no such time, because an alarm makes version 0.9 replace the run.</summary>
+    /// <summary>Returns when the room must act next. During a run there is no such time, because runs do not overlap.</summary>
     public DateTimeOffset? AlarmAt(DateTimeOffset now, bool isRunning)
     {
         if (isRunning)

@@ -92,11 +92,6 @@ internal sealed class Schedules(RoomContext context, JobRunner runner, Func<stri
             // The room notices that an import has replaced its record only when it next writes, which a paused schedule gives it no cause to.
             Note(await ReadAsync(schedule.Name).ConfigureAwait(false) ?? standing.Status);
         }
-        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
-        {
-            await room.CallAsync(new ScheduleRoom.Refresh()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await WatchFromOutsideAsync(schedule, "Its room is on an instance of version 0.9, which lacks it or is busy with a run.").ConfigureAwait(false);
-        }
         catch (Exception failure)
         {
             await WatchFromOutsideAsync(schedule, failure.Message).ConfigureAwait(false);
@@ -138,14 +133,7 @@ internal sealed class Schedules(RoomContext context, JobRunner runner, Func<stri
     {
         if (!RoomNames.IsId(name))
             throw new RoomException(RoomError.Refused, $"The fleet has no schedule named {Wording.Quote(name)}.") { Code = "no-schedule" };
-        try
-        {
-            return Note(await roomOf(name).CallAsync(command, cancellation).ConfigureAwait(false));
-        }
-        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
-        {
-            throw new RoomException(RoomError.Unknown, $"The schedule {name} is on an instance of version 0.9. Try again when all instances are upgraded.");
-        }
+        return Note(await roomOf(name).CallAsync(command, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Reports a schedule that is late, if its room cannot do that.</summary>

@@ -28,7 +28,7 @@ internal static class JobOperations
     }
 
     /// <summary>Has the room's own actor carry out a decision.</summary>
-    /// <exception cref="RoomException">The room cannot be reached, or its worker has version 0.9.</exception>
+    /// <exception cref="RoomException">The room cannot be reached, or no worker has its type.</exception>
     public static async Task<WorkResult> SendAsync(this WorkDecision decision, RoomCaller caller, RoomKey room, CancellationToken cancellation)
     {
         var reply = await caller.AskAsync<RoomReply>(room, new DecideRequest(decision), cancellation).ConfigureAwait(false);
@@ -76,11 +76,8 @@ internal static class JobOperations
         {
             return failure.Error switch
             {
-                RoomError.Unknown when request.Schedule is not null => JobsView.Failed(FailureCode.UnknownAction, failure.Message),
                 RoomError.Unknown when failure.Message.Contains(RoomMailbox.NotRegistered, StringComparison.Ordinal) => JobsView.Failed(
                     FailureCode.Refused, $"The worker of the room {request.Type}/{request.Id} has no room type {request.Type}. Check it with 'rooms list'."),
-                RoomError.Unknown => JobsView.Failed(
-                    FailureCode.UnknownAction, $"The room {request.Type}/{request.Id} is on a worker of version 0.9 or older. Upgrade that worker first."),
                 RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable => JobsView.Failed(FailureCode.Unreachable, failure.Message),
                 _ => JobsView.Failed(FailureCode.Refused, failure.Message),
             };

@@ -10,12 +10,12 @@ namespace ClusterActors.Rooms.Operations;
 /// </remarks>
 internal sealed record JobsSurvey(JobsRequest Request, IReadOnlyList<SurveyedWorker> Workers) : Survey
 {
-    /// <summary>The Akka.Cluster role of the workers that understand a <see cref="JobsRequest"/>.</summary>
+    /// <summary>An Akka.Cluster role that only version 0.16 reads. It sends no <see cref="JobsRequest"/> to a worker without it.</summary>
     public const string Role = "fleet:room-jobs";
 
     public override IEnumerable<SurveyQuery> Open => Report is null or { Failure.Code: FailureCode.Unreachable }
         ? Enumerable.Range(0, Workers.Count)
-            .Where(worker => worker > Reporter && Workers[worker] is { IsReachable: true, KnowsJobs: true })
+            .Where(worker => worker > Reporter && Workers[worker].IsReachable)
             .Take(1)
             .Select(worker => new SurveyQuery(worker, ReadsStore: true))
         : [];
@@ -30,11 +30,7 @@ internal sealed record JobsSurvey(JobsRequest Request, IReadOnlyList<SurveyedWor
 
     public override Survey With(int worker, string json) => JobsView.Parse(json) is { } view ? this with { Report = view, Reporter = worker } : this;
 
-    public override Reply ToReply()
-    {
-        string[] outdated = [.. Workers.Where(worker => !worker.KnowsJobs).Select(worker => worker.Node).Order(StringComparer.Ordinal)];
-        return (Conclude() with { Outdated = outdated is [] ? null : outdated }).ToReply();
-    }
+    public override Reply ToReply() => Conclude().ToReply();
 
     private JobsView Conclude()
     {
@@ -48,8 +44,7 @@ internal sealed record JobsSurvey(JobsRequest Request, IReadOnlyList<SurveyedWor
             return report;
         if (Workers.Count == 0)
             return JobsView.WithoutRooms(Request);
-        return Workers.Where(worker => worker.KnowsJobs).Select(worker => worker.Node).ToList() is [_, ..] unreachable
-            ? JobsView.Failed(FailureCode.Unreachable, $"The workers that could do it cannot be reached: {string.Join(", ", unreachable)}. Try again.")
-            : JobsView.Failed(FailureCode.UnknownAction, "All workers run version 0.9 or older, which cannot list or change jobs. Upgrade them.");
+        var unreachable = string.Join(", ", Workers.Select(worker => worker.Node));
+        return JobsView.Failed(FailureCode.Unreachable, $"The workers that could do it cannot be reached: {unreachable}. Try again.");
     }
 }

@@ -7,9 +7,8 @@ namespace ClusterActors.Rooms.Operations;
 /// <summary>A member of the cluster that a survey asks.</summary>
 /// <param name="Node">Its node id.</param>
 /// <param name="IsReachable">Whether the cluster can reach it.</param>
-/// <param name="KnowsJobs">Whether it understands a <see cref="JobsRequest"/>. Version 0.9 does not.</param>
 /// <param name="HasProjections">Whether it has registered a projection.</param>
-internal sealed record SurveyedWorker(string Node, bool IsReachable = true, bool KnowsJobs = true, bool HasProjections = false);
+internal sealed record SurveyedWorker(string Node, bool IsReachable = true, bool HasProjections = false);
 
 /// <summary>A request for one worker.</summary>
 /// <param name="Worker">Its index among the workers of the survey. Two members can have the same node id during a restart.</param>

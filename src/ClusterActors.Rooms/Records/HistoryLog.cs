@@ -147,10 +147,7 @@ internal sealed record HistoryLog(string Id, long Origin, long First, long Archi
         return edits.Where(edit => edit.Number >= First).Aggregate(this, (log, edit) => log.WithEdited(edit.Number, edit.Value, edit.Number <= lastCut, now));
     }
 
-    /// <remarks>The garbage of an edited history keeps its format, because version 0.9 could not read those segments to remove them.</remarks>
-    public HistoryLog Deleted() => (MayHaveSegments ? GarbageUpTo(Last) : Garbage) is { IsEmpty: false } garbage
-        ? Empty with { Garbage = garbage, Edits = Edits?.TrimmedBefore(long.MaxValue) }
-        : Empty;
+    public HistoryLog Deleted() => (MayHaveSegments ? GarbageUpTo(Last) : Garbage) is { IsEmpty: false } garbage ? Empty with { Garbage = garbage } : Empty;
 
     /// <summary>Returns the segments that are complete in <see cref="Recent"/>, once they are worth a write.</summary>
     public IEnumerable<HistorySegment> SegmentsToWrite() => HasSegmentsToWrite ? CutSegments() : [];

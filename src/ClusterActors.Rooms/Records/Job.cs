@@ -49,7 +49,6 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     private const int MaxProblemLength = 300;
     private const long MinProbation = 5000;
     private const long MaxProbation = 30 * TimeSpan.MillisecondsPerMinute;
-    private const long MinBackstop = TimeSpan.MillisecondsPerHour;
 
     public static ImmutableDictionary<string, Job> None { get; } = ImmutableDictionary.Create<string, Job>(StringComparer.Ordinal);
 
@@ -146,17 +145,9 @@ internal sealed record Job(string Type, [property: JsonConverter(typeof(RawJson)
     /// <remarks>An attempt that version 0.9 has begun has no <see cref="BeganAt"/>.</remarks>
     public bool IsCurrent(long attempt) => attempt == Attempt && (BeganAt != 0 || RetryAt == 0);
 
-    /// <summary>Returns when the alarm index must wake the room for this job.</summary>
-    /// <remarks>
-    /// After a crash, the room's <see cref="IndexEntry.WorkMarker"/> has it woken. Version 0.9 does not read those, so there is also an
-    /// entry for a rollback. Its distance doubles each time, so that a job that waits or runs for long costs almost no writes.
-    /// </remarks>
-    public long NextWake(long now) => PhaseAt(now) switch
-    {
-        JobPhase.SetAside => long.MaxValue,
-        JobPhase.Pausing or JobPhase.Leaving => RetryAt,
-        _ => now + Math.Max(MinBackstop, StartedAt == 0 ? 0 : now - StartedAt),
-    };
+    /// <summary>Returns when the alarm index must wake the room for this job; <see cref="long.MaxValue"/> unless it waits for a retry.</summary>
+    /// <remarks>After a crash, the room's <see cref="IndexEntry.WorkMarker"/> has it woken.</remarks>
+    public long NextWake(long now) => PhaseAt(now) is JobPhase.Pausing or JobPhase.Leaving ? RetryAt : long.MaxValue;
 
     /// <summary>Begins the next attempt.</summary>
     public Job Begun(long now) => this with { Attempt = Attempt + 1, RetryAt = 0, BeganAt = Math.Max(now, 1) };

@@ -74,7 +74,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether the room's next actor must start right after a move.</summary>
     public bool MustContinue => Relations.NeedsWake || HasActiveJobs;
 
-    /// <summary>Whether the room needs an entry in the alarm index.</summary>
+    /// <summary>Whether the room has work for which the alarm index may have to wake it.</summary>
     public bool NeedsWake => !Alarms.IsEmpty || MustContinue || History.NeedsWake;
 
     /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
@@ -107,6 +107,8 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
             needed = Math.Min(needed, isMoving ? now : Jobs.Values.Select(job => job.NextWake(now)).Append(Relations.NextWake(now)).Min());
         needed = Math.Min(needed, History.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
-        return isUseful ? this : this with { Indexed = IndexEntry.ForWakeAt(needed, now).NewPosition() };
+        if (isUseful || (needed == long.MaxValue && Indexed is null))
+            return this;
+        return this with { Indexed = needed == long.MaxValue ? null : IndexEntry.ForWakeAt(needed, now).NewPosition() };
     }
 }

@@ -44,9 +44,6 @@ internal enum RequestKind : byte
 /// </remarks>
 internal static class RequestKinds
 {
-    private const string LostPosition = "A worker of version 0.7 has forwarded the call, and has dropped its position.";
-    private const string LostAttempt = "A worker of version 0.8 has forwarded the request, and has dropped its attempt.";
-
     public static RequestBody Decode(WireBody wire)
     {
         try
@@ -56,7 +53,7 @@ internal static class RequestKinds
         }
         catch (Exception failure) when (failure is JsonException or FormatException)
         {
-            return new UnusableRequest(wire, RoomStatus.Failed, $"The room's worker cannot read the request: {failure.Message}");
+            return new UnusableRequest(wire, $"The room's worker cannot read the request: {failure.Message}");
         }
     }
 
@@ -71,8 +68,6 @@ internal static class RequestKinds
         return wire.Kind switch
 #pragma warning restore CS8524
         {
-            RequestKind.OneWay or RequestKind.EndOfStream when !hasNumbers => new UnusableRequest(wire, RoomStatus.Retry, LostPosition),
-            RequestKind.BeginJob or RequestKind.EndJob or RequestKind.JobCall when !hasNumbers => new UnusableRequest(wire, RoomStatus.Retry, LostAttempt),
             RequestKind.Call => new CallRequest(call),
             RequestKind.CallExisting => new CallRequest(call) { MustExist = true },
             RequestKind.Delete when wire.Payload.Length > 0 => new ForcedDeleteRequest(),
@@ -394,10 +389,8 @@ internal sealed class UnknownRequest(WireBody wire) : RequestBody
 }
 
 /// <summary>A request of a known kind that has arrived incomplete or malformed.</summary>
-internal sealed class UnusableRequest(WireBody wire, RoomStatus status, string problem) : RequestBody
+internal sealed class UnusableRequest(WireBody wire, string problem) : RequestBody
 {
-    public RoomStatus Status => status;
-
     public string Problem => problem;
 
     public override RequestKind Kind => wire.Kind;

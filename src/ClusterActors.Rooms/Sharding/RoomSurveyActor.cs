@@ -46,7 +46,6 @@ internal sealed class RoomSurveyActor : UntypedActor, IWithTimers
         SurveyedWorker Describe(Member member) => new(
             AkkaClusterConfig.NodeOf(member.Roles) ?? member.Address.ToString(),
             !state.Unreachable.Contains(member),
-            member.HasRole(JobsSurvey.Role),
             member.HasRole(ProjectionsSurvey.Role));
     }
 

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <summary>Reads and writes the stored form of a room.</summary>
 /// <remarks>
 /// <code>
-/// { "format": 1, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
+/// { "format": 5, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
 ///   "alarms": { "name": [due, failures, origin] }, "alarmIds": { "name": [id, safeUntil] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
@@ -20,21 +20,13 @@ namespace ClusterActors.Rooms.Storage;
 /// </code>
 /// All properties but the first are optional, and so is an alarm's <see cref="TraceOrigin"/>. Times are Unix milliseconds.
 /// <para>
-/// Version 0.7 drops the properties that it does not know. A record with a migrated state or with relations in use therefore has
-/// format 2, which it refuses. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>, so that it never runs one of them again.
-/// In the same way, a record with a history or jobs has format 3, which version 0.8 refuses.
-/// One whose history has a replaced or erased entry has format 4, which version 0.9 refuses.
-/// So does one with a key that the application has given, which has format 5. Version 0.9 may drop the other keys of nested calls.
-/// The record of a room with access rules has at least format 4, so that version 0.9 neither runs the room nor reads its history.
+/// The formats 1 to 4 are subsets of format 5. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
 {
-    private const int Format = 1;
-    private const int ExtendedFormat = 2;
-    private const int LiveFormat = 3;
-    private const int EditedFormat = 4;
-    private const int KeyedFormat = 5;
+    private const int OldestFormat = 1;
+    private const int Format = 5;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -44,16 +36,16 @@ internal static class RoomRecordJson
     public static ReadOnlyMemory<byte> Write(RoomRecord record, CallReceipts receipts)
     {
         using var buffer = new RecordBuffer();
-        Write(buffer, record, receipts, hasRules: false);
+        Write(buffer, record, receipts);
         return buffer.Written.ToArray();
     }
 
-    public static void Write(RecordBuffer buffer, RoomRecord record, CallReceipts receipts, bool hasRules)
+    public static void Write(RecordBuffer buffer, RoomRecord record, CallReceipts receipts)
     {
         var json = _writer ??= new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true, Encoder = RoomRelations.Format.Encoder });
         json.Reset(buffer);
         json.WriteStartObject();
-        json.WriteNumber("format"u8, hasRules ? Math.Max(FormatOf(record), EditedFormat) : FormatOf(record));
+        json.WriteNumber("format"u8, Format);
         if (record.State is { } state)
         {
             json.WritePropertyName("state"u8);
@@ -101,8 +93,8 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, RawJson.Deep);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is (< Format or > KeyedFormat) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {Format} to {KeyedFormat}.");
+            if (root.GetProperty(part).GetInt32() is (< OldestFormat or > Format) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {OldestFormat} to {Format}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -145,13 +137,6 @@ internal static class RoomRecordJson
             throw new JsonException($"The property \"{part}\" of the record is missing or invalid: {failure.Message}", failure);
         }
     }
-
-    private static int FormatOf(RoomRecord record) =>
-        record.Keys is { Required: true } ? KeyedFormat
-        : record.History is { IsInUse: true, Edits: not null } ? EditedFormat
-        : record.History.IsInUse || !record.Jobs.IsEmpty ? LiveFormat
-        : record.StateVersion > RoomClass.FirstStateVersion || record.Relations.IsInUse ? ExtendedFormat
-        : Format;
 
     private static void WriteUnless<T>(Utf8JsonWriter json, string name, T? value, T? none)
         where T : class

@@ -67,7 +67,7 @@ internal sealed class JsonDiff
     /// <summary>Whether JavaScript certainly does so.</summary>
     private static bool IsIndex(string name) => IsNumber(name) && name.Length < 10 && name is not ['0', _, ..];
 
-    /// <summary>Whether each client can add a member at its place. A .NET client of version 0.9 fails if metadata such as <c>$type</c> is last.</summary>
+    /// <summary>Whether each client can add a member at its place. Plain JSON Patch appends it, and metadata such as <c>$type</c> must be first.</summary>
     private static bool CanPlace(string name, string next) => !name.StartsWith('$') && (IsIndex(name) || !IsNumber(next));
 
     private static JsonSlice IdOf(JsonSlice item)

@@ -118,17 +118,14 @@ internal sealed class StoreContents(World world)
         [
             .. record.Alarms.Values.Select(alarm => alarm.Due).Order().Take(1),
             .. record.Relations.Heads.Select(call => call.RetryAt),
-            .. record.Jobs.Values.Where(job => !job.IsGivenUp).Select(job => job.RetryAt),
         ];
-        if (record.Indexed is not { } wake)
-        {
-            if (times.Count > 0 || !record.History.Garbage.IsEmpty)
-                Fail($"A record has work and names no wake: {room}{RecordText.Of(record)}.");
-        }
-        else if (!world.Clocks.WereWrong && times.Exists(time => time > now + world.Clocks.LargestStep && time < wake.Due))
-        {
+        if (record.Indexed is null && (times.Count > 0 || !record.History.Garbage.IsEmpty))
+            Fail($"A record has work and names no wake: {room}{RecordText.Of(record)}.");
+
+        // A job needs a wake only for its retry. Otherwise its marker finds it (R15).
+        times.AddRange(record.Jobs.Values.Where(job => !job.IsGivenUp).Select(job => job.RetryAt));
+        if (!world.Clocks.WereWrong && times.Exists(time => time > now + world.Clocks.LargestStep && !(time >= record.Indexed?.Due)))
             Fail($"A record names a wake that is later than its work: {room}{RecordText.Of(record)}.");
-        }
     }
 
     // R15.

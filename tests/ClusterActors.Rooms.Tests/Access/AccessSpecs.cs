@@ -284,7 +284,7 @@ public class AccessSpecs
     }
 
     [Fact]
-    public async Task The_requests_and_the_record_have_forms_that_the_previous_release_refuses()
+    public async Task All_requests_to_a_room_with_rules_travel_in_an_envelope()
     {
         await using var rooms = new RoomHarness(services: AddTo, route: router => Relay.Changing(router, wire =>
             wire.Kind == RequestKind.Enveloped ? wire : new WireBody((RequestKind)200, "", [])));
@@ -293,9 +293,6 @@ public class AccessSpecs
         await room.CallAsync(new Add("ann"));
         await rooms.StopRoomsAsync();
         Assert.Equal(":", await room.WatchAsync<string>().FirstAsync().AsTask().WaitAsync(Eventually.Limit));
-
-        var stored = await rooms.Store.ReadAsync(Key, CancellationToken.None);
-        Assert.True(JsonElement.Parse(stored!.Json.Span).GetProperty("format").GetInt32() > 3);
     }
 
     internal static async Task<RoomException> AssertForbiddenAsync(Func<Task> use)

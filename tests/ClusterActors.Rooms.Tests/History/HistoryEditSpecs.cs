@@ -37,13 +37,6 @@ public partial class HistoryEditSpecs
         }
     }
 
-    // The stored forms as version 0.9 declares them.
-    private sealed record OldItem(long Time, JsonElement Value);
-
-    private sealed record OldSegment(string Id, long First, OldItem[] Items);
-
-    private sealed record OldLog(string Id, long Origin, long First, long Archived, OldItem[] Recent);
-
     [Theory]
     [InlineData(5)]
     [InlineData(199)]
@@ -212,7 +205,7 @@ public partial class HistoryEditSpecs
     }
 
     [Fact]
-    public async Task Entries_beyond_the_count_leave_the_store_within_a_minute_and_the_record_keeps_its_format()
+    public async Task Entries_beyond_the_count_leave_the_store_within_a_minute()
     {
         var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
         await using var rooms = new RoomHarness(clock: clock);
@@ -224,7 +217,6 @@ public partial class HistoryEditSpecs
         await AdvanceAsync(rooms, clock, TimeSpan.FromMinutes(1));
 
         Assert.Equal(Texts(11, 110).Order(), await StoredTextsAsync(rooms.Store));
-        Assert.Equal(3, (await RecordAsync(rooms)).GetProperty("format").GetInt32());
         Assert.False((await RecordAsync(rooms)).TryGetProperty("indexed", out _));
     }
 
@@ -306,27 +298,6 @@ public partial class HistoryEditSpecs
 
         await Assert.ThrowsAsync<RoomReplacedException>(
             () => rooms.Runtime.Features.Segments.EditAsync(replaced.Storage, replaced.Record.History, [new(3, new HistoryItem(Time: 0))], default));
-    }
-
-    [Fact]
-    public async Task Version_0_9_refuses_the_record_the_head_and_the_segment_only_once_an_entry_is_erased()
-    {
-        await using var rooms = new RoomHarness();
-        await AppendTextsAsync(rooms, 70);
-        await HistorySpecs.SettleAsync(rooms);
-        Assert.Equal(6, JsonSerializer.Deserialize<OldLog>(await HeadAsync(), RoomRelations.Format)!.Recent.Length);
-        Assert.Equal(64, JsonSerializer.Deserialize<OldSegment>((await SegmentsAsync(rooms.Store))[0], RoomRelations.Format)!.Items.Length);
-
-        await rooms.RunAsync(room => room.History.Erase(1));
-        await HistorySpecs.SettleAsync(rooms);
-
-        Assert.Equal(4, (await RecordAsync(rooms)).GetProperty("format").GetInt32());
-        var head = await HeadAsync();
-        var segment = Assert.Single(await SegmentsAsync(rooms.Store));
-        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<OldLog>(head, RoomRelations.Format));
-        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<OldSegment>(segment, RoomRelations.Format));
-
-        async Task<byte[]> HeadAsync() => HistoryHead.Write(RoomRecordJson.Read((await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json, out _).History);
     }
 
     [Fact]

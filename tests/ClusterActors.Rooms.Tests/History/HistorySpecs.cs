@@ -51,7 +51,7 @@ public class HistorySpecs
     }
 
     [Fact]
-    public async Task The_record_stays_small_and_has_a_format_that_version_0_8_refuses()
+    public async Task The_record_stays_small()
     {
         await using var rooms = new RoomHarness();
         for (var call = 0; call < 20; call++)
@@ -61,7 +61,6 @@ public class HistorySpecs
         var record = (await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json;
 
         Assert.InRange(record.Length, 1, 4000);
-        Assert.Equal(3, JsonElement.Parse(record.Span).GetProperty("format").GetInt32());
     }
 
     [Theory]

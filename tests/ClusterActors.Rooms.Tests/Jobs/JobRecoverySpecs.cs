@@ -5,7 +5,9 @@ using ClusterActors.Rooms.Operations;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
+using ClusterActors.Testing;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -32,18 +34,41 @@ public class JobRecoverySpecs
     }
 
     [Fact]
-    public async Task After_a_crash_an_ordinary_index_entry_also_starts_the_job_as_version_0_9_needs()
+    public async Task A_running_job_has_only_a_marker_which_starts_it_after_a_crash()
     {
         await using var rig = new JobRig();
         rig.Script.OnJob = (_, cancel) => Task.Delay(Timeout.Infinite, cancel);
         await rig.StartJobAsync("a");
         await rig.ShowsAsync("a Running");
-        await rig.Store.RemoveAlarmAsync(rig.Store.Alarms.Single(IndexEntry.IsMarker), default);
-        await rig.CrashAsync();
+        Assert.True(IndexEntry.IsMarker(Assert.Single(rig.Store.Alarms)));
 
-        await rig.AdvanceAsync(TimeSpan.FromHours(1));
+        await rig.CrashAsync();
+        await rig.Rooms.Runtime.Recovery.RunAsync(default);
 
         await Eventually.EqualsAsync(1, () => rig.Script.CountOf("job a 2"), "the second attempts");
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_marker_of_a_room_whose_type_no_worker_has_stays_and_is_visited_again_only_if_a_job_waits(bool hasActiveJobs)
+    {
+        var (clock, store) = (new FakeTimeProvider(DateTimeOffset.UtcNow), new MemoryRoomStore());
+        var visits = new ConcurrentDictionary<RoomCallId, bool>();
+        await using var rooms = new RoomHarness(store, clock: clock, route: router => new Relay(request =>
+        {
+            visits[request.Id] = true;
+            router.Send(request);
+        }));
+        var recovery = new JobRecovery(rooms.Runtime.Context, new RoomClock(clock));
+        var marker = new IndexEntry.WorkMarker(new SetAsideCounts(Jobs: 1, Calls: 0, Alarms: 0), hasActiveJobs);
+        await store.AddAlarmAsync(AlarmIndex.EntryOf(new RoomKey("removed", "a"), marker.NewPosition()), default);
+
+        await recovery.RunAsync(default);
+        clock.Advance(5 * Step);
+        await recovery.RunAsync(default);
+
+        Assert.Equal((1, hasActiveJobs), (store.Alarms.Count(IndexEntry.IsMarker), visits.Count > 1));
     }
 
     [Fact]

@@ -35,7 +35,7 @@ public class JobSpecs
     }
 
     [Fact]
-    public async Task A_job_starts_only_when_its_call_is_durable_and_in_a_format_that_version_0_8_refuses()
+    public async Task A_job_starts_only_when_its_call_is_durable()
     {
         await using var rooms = new RoomHarness(script: _script);
         var stored = new TaskCompletionSource<JsonElement>();
@@ -49,7 +49,6 @@ public class JobSpecs
         await rooms.Room.CallAsync(Start("a"));
 
         var record = await stored.Task.WaitAsync(Eventually.Limit);
-        Assert.Equal(3, record.GetProperty("format").GetInt32());
         Assert.Equal(1, record.GetProperty("jobs").GetProperty("a").GetProperty("attempt").GetInt32());
         Assert.Equal(["job a 1"], Attempts);
     }

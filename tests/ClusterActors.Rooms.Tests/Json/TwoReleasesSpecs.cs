@@ -120,10 +120,6 @@ public class TwoReleasesSpecs
 
         Assert.Equal(RoomError.UnreadableState, failure.Error);
         Assert.Contains("The state has version 2, and GameRoom reads up to version 1", failure.Message, StringComparison.Ordinal);
-
-        // Version 0.7 knows no state versions, and reads only format 1.
-        var record = RoomRecord.Empty with { State = "{}"u8.ToArray(), StateVersion = 2 };
-        Assert.StartsWith("""{"format":2,""", Encoding.UTF8.GetString(RoomRecordJson.Write(record, new CallReceipts()).Span), StringComparison.Ordinal);
     }
 
     [Theory]

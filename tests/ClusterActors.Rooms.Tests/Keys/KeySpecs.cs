@@ -261,41 +261,17 @@ public class KeySpecs
     }
 
     [Fact]
-    public async Task Version_0_9_can_read_a_record_unless_it_has_a_key_that_the_application_has_given()
+    public async Task A_record_loses_its_keys_when_they_have_expired()
     {
         var clock = new FakeTimeProvider();
         await using var rooms = new RoomHarness(clock: clock);
-        await rooms["outer"].CallAsync(rooms.Script.Step(async (room, cancel) => $"{await room.Other("a").CallAsync(Increment, cancel)}"));
-        var withNested = await FormatAsync();
         await rooms.Room.CallOnceAsync(Increment, "k");
-        var withKey = await FormatAsync();
+        Assert.NotNull((await RecordAsync(rooms)).Keys);
+
         clock.Advance(TimeSpan.FromMinutes(10));
         await rooms.Room.CallAsync(Increment);
 
-        Assert.Equal((1, 1), (withNested, await FormatAsync()));
-        Assert.True(withKey > 4);
         Assert.Null((await RecordAsync(rooms)).Keys);
-
-        async Task<int> FormatAsync() => JsonElement.Parse((await rooms.Store.ReadAsync(RoomHarness.Key, default))!.Json.Span).GetProperty("format").GetInt32();
-    }
-
-    [Fact]
-    public async Task A_worker_of_version_0_9_runs_a_plain_nested_call_and_none_with_a_given_key_or_a_user()
-    {
-        // It reads no trailer, and does not know the kind of an envelope.
-        await using var rooms = new RoomHarness(route: router => Relay.Changing(
-            router, wire => wire with { Trailer = null, Kind = wire.Kind == RequestKind.Enveloped ? (RequestKind)200 : wire.Kind }));
-
-        var keyed = await Assert.ThrowsAsync<RoomException>(() => rooms["keyed"].CallOnceAsync(Increment, "k"));
-        var named = await Assert.ThrowsAsync<RoomException>(() => rooms["named"].As("ann").CallAsync(Increment));
-        var plain = await rooms.RunAsync(async (room, cancel) => $"{await room.Other("inner").CallAsync(Increment, cancel)}");
-        var inherited = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(
-            rooms.Script.Step(async (room, cancel) => $"{await room.Other("other").CallAsync(Increment, cancel)}"), "k"));
-
-        Assert.Equal("1", plain);
-        Assert.All([keyed, named, inherited], failure => Assert.Contains("finish an upgrade", failure.Message, StringComparison.Ordinal));
-        Assert.All([keyed, named, inherited], failure => Assert.False(failure.MayHaveHappened));
-        Assert.Equal(1, rooms.Script.CountOf("increment"));
     }
 
     [Theory]

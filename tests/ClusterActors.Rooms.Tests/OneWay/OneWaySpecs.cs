@@ -139,22 +139,6 @@ public sealed class OneWaySpecs : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_call_whose_position_an_older_worker_has_dropped_is_sent_again()
-    {
-        var attempts = 0;
-        await using var rooms = new RoomHarness(script: _script, route: router => new Relay(request =>
-            router.Send(request.Body is OneWayRequest && Interlocked.Increment(ref attempts) == 1
-                ? request with { Body = RequestBody.Decode(request.Body.Wire with { Numbers = default }) }
-                : request)));
-
-        await rooms.RunAsync(room => room.Send("b", Append("once")));
-
-        await Eventually.HoldsAsync(() => !rooms.Runtime.Features.IsBusy, "the call is delivered");
-        Assert.Equal("once", await TextOfAsync(rooms["b"]));
-        Assert.False(RelationsOf((MemoryRoomStore)rooms.Store.Inner, "b").IsInUse);
-    }
-
-    [Fact]
     public void A_late_attempt_is_recognized_while_its_stream_is_known_and_refused_afterwards()
     {
         var call = new CallPosition(Stream: 7, Sequence: 1);
@@ -169,10 +153,10 @@ public sealed class OneWaySpecs : IAsyncLifetime
     }
 
     [Fact]
-    public void Relations_are_stored_in_a_format_that_version_0_7_refuses()
+    public void Relations_keep_their_stored_form()
     {
         const string Stored = """
-            {"format":2,"relations":{"outgoing":[{"type":"t","id":"b","call":"c","json":"e30=","stream":5,"sequence":1}],"incoming":[{"stream":6,"sequence":2,"endedAt":0}],"forgottenUpTo":3,"subscriptions":[{"connectionId":"w~1","user":null,"ticket":4}]},"calls":[]}
+            {"format":5,"relations":{"outgoing":[{"type":"t","id":"b","call":"c","json":"e30=","stream":5,"sequence":1}],"incoming":[{"stream":6,"sequence":2,"endedAt":0}],"forgottenUpTo":3,"subscriptions":[{"connectionId":"w~1","user":null,"ticket":4}]},"calls":[]}
             """;
 
         var record = RoomRecordJson.Read(Encoding.UTF8.GetBytes(Stored), out var receipts);

@@ -304,20 +304,6 @@ public sealed class SetAsideSpecs : IAsyncLifetime
         await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [{ IsSetAside: true }], "the call is set aside");
     }
 
-    [Fact]
-    public void Version_0_8_finds_a_set_aside_call_among_those_to_deliver()
-    {
-        var relations = RoomRelations.None.WithOutgoing(new("t", "b", "first", [1])).WithOutgoing(new("t", "b", "second", [2]));
-        var first = relations.Outgoing[0];
-        var record = RoomRecord.Empty with { Relations = relations.WithSetAside(first, first.AfterFailure(0, "broken", counts: true).SetAside()) };
-
-        var json = Encoding.UTF8.GetString(RoomRecordJson.Write(record, new CallReceipts()).Span);
-        var rewritten = Regex.Replace(json, ",\"(failures|problem|isSetAside)\":[^,}]+", "");
-
-        Assert.StartsWith("""{"format":2,""", json, StringComparison.Ordinal);
-        Assert.Equal(["first", "second"], RoomRecordJson.Read(Encoding.UTF8.GetBytes(rewritten), out _).Relations.Heads.Select(call => call.Call));
-    }
-
     private static OneWayCall[] OutgoingOf(RoomHarness rooms) => [.. rooms.Runtime.Operations.InspectAsync(RoomHarness.Key, default).Result?.Relations.Outgoing ?? []];
 
     /// <summary>The request passes through its wire format.</summary>

@@ -8,17 +8,18 @@ namespace ClusterActors.Rooms.Tests;
 public sealed class SurveySpecs
 {
     private static readonly JobsRequest Run = new() { Order = JobsOrder.Run, Schedule = "Billing" };
-    private static readonly SurveyedWorker[] Mixed = [new("old", KnowsJobs: false), new("lost", IsReachable: false), new("w1"), new("w2")];
+    private static readonly SurveyedWorker[] TwoLost = [new("gone", IsReachable: false), new("lost", IsReachable: false), new("w1"), new("w2")];
+    private static readonly SurveyedWorker[] Mixed = [new("w0"), new("lost", IsReachable: false), new("w1"), new("w2")];
 
     [Fact]
-    public void A_request_about_jobs_goes_to_one_worker_that_knows_it_and_the_reply_names_those_that_do_not()
+    public void A_request_about_jobs_goes_to_the_oldest_reachable_worker()
     {
-        var survey = Survey.Of(Run, Mixed);
+        var survey = Survey.Of(Run, TwoLost);
         var answered = survey.With(2, new JobsView(Count: 1).ToJson());
 
         Assert.Equal([2], survey.Open.Select(query => query.Worker));
         Assert.Empty(answered.Open);
-        Assert.Equal("""{"count":1,"outdated":["old"]}""", JobsView.Read(answered.ToReply())!.ToJson());
+        Assert.Equal("""{"count":1}""", JobsView.Read(answered.ToReply())!.ToJson());
     }
 
     [Theory]
@@ -27,7 +28,7 @@ public sealed class SurveySpecs
     [InlineData(FailureCode.Refused, false)]
     public void An_order_goes_to_the_next_worker_only_if_the_first_could_do_nothing(string code, bool isPassedOn)
     {
-        var survey = Survey.Of(Run, Mixed).With(2, JobsView.Failed(code, "Why.").ToJson());
+        var survey = Survey.Of(Run, TwoLost).With(2, JobsView.Failed(code, "Why.").ToJson());
 
         Assert.Equal(isPassedOn ? [3] : [], survey.Open.Select(query => query.Worker));
     }
@@ -35,18 +36,17 @@ public sealed class SurveySpecs
     [Fact]
     public void The_outcome_of_an_order_is_unknown_while_its_worker_is_silent()
     {
-        var survey = Survey.Of(Run, Mixed).With(2, JobsView.Failed(FailureCode.Unreachable, "No lease.").ToJson());
+        var survey = Survey.Of(Run, TwoLost).With(2, JobsView.Failed(FailureCode.Unreachable, "No lease.").ToJson());
 
         Assert.Equal(new JobsFailure(FailureCode.Timeout, $"The worker w2 did not reply. {JobOperations.MayStillHappen}"), FailureOf(survey));
     }
 
     [Fact]
-    public void A_fleet_whose_workers_cannot_list_jobs_says_so_instead_of_listing_none()
+    public void A_fleet_whose_workers_cannot_be_reached_says_so_instead_of_listing_none()
     {
         var list = new JobsRequest { Count = 10 };
 
-        Assert.Equal(FailureCode.UnknownAction, FailureOf(Survey.Of(list, Mixed[..1]))?.Code);
-        Assert.Contains("cannot be reached: lost", FailureOf(Survey.Of(list, Mixed[..2]))?.Problem, StringComparison.Ordinal);
+        Assert.Contains("cannot be reached: gone, lost", FailureOf(Survey.Of(list, TwoLost[..2]))?.Problem, StringComparison.Ordinal);
         Assert.Null(FailureOf(Survey.Of(list, [])));
         Assert.NotNull(FailureOf(Survey.Of(Run, [])));
     }

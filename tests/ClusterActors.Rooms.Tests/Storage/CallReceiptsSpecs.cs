@@ -14,7 +14,7 @@ public class CallReceiptsSpecs
     public void A_stored_room_record_round_trips_byte_for_byte()
     {
         const string Json = """
-            {"format":1,"state":{"a":[1]},"alarms":{"close":[5000,2]},"indexed":[4000,77],"forgotten":[3,2],"calls":[[9,0,1,10,0,0,"ok"],[9,1,2,11,11,0],[9,2,3,12,12,1,"bad","System.Exception"]]}
+            {"format":5,"state":{"a":[1]},"alarms":{"close":[5000,2]},"indexed":[4000,77],"forgotten":[3,2],"calls":[[9,0,1,10,0,0,"ok"],[9,1,2,11,11,0],[9,2,3,12,12,1,"bad","System.Exception"]]}
             """;
 
         var record = RoomRecordJson.Read(Encoding.UTF8.GetBytes(Json), out var receipts);
