@@ -22,9 +22,6 @@ internal sealed class BackupStream : IAsyncDisposable
 
     public ServerAddress Worker { get; }
 
-    /// <summary>Whether the worker answers <see cref="BackupMessage.Pause"/> on this link. Version 0.10 does not.</summary>
-    public bool CanPause { get; private init; }
-
     public static Task<BackupStream> OpenAsync(
         ServerAddress worker, BackupStreamRequest request, ClientSettings settings, TimeProvider time, CancellationToken cancellation) =>
         WithinAsync(worker, settings.Timeout, time, async limited =>
@@ -35,7 +32,7 @@ internal sealed class BackupStream : IAsyncDisposable
             {
                 var answer = await new ManagerLink(worker, connection).AskAsync(request, limited).ConfigureAwait(false);
                 return answer.Reply.IsDone
-                    ? new BackupStream(worker, connection, time) { CanPause = answer.Reply.Find("pause") == "1" }
+                    ? new BackupStream(worker, connection, time)
                     : throw new LinkException($"refused ({answer.Reply.Code}): {answer.Reply.Msg?.TrimEnd('.')}")
                     {
                         Status = (int?)StatusOf(answer.Reply.Code),

@@ -117,9 +117,7 @@ public sealed class FleetPublisher : IFleetPublisher, IDisposable
             if (JsonElement.Parse(body) is { ValueKind: JsonValueKind.Object } problem
                 && problem.TryGetProperty("code", out var code) && problem.TryGetProperty("detail", out var detail))
             {
-                return code.ToString() == FailureCode.UnknownAction
-                    ? new PushException(FailureCode.UnknownAction, $"{url} has no push API, which needs version 0.7.")
-                    : new PushException(code.ToString(), $"{url} replied: {detail}");
+                return new PushException(code.ToString(), $"{url} replied: {detail}");
             }
         }
         catch (JsonException)

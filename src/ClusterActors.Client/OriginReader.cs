@@ -19,9 +19,6 @@ internal sealed class OriginReader : IAsyncDisposable
     /// <summary>How much longer than other replies a page may take.</summary>
     internal TimeSpan ExtraPageTime { get; set; }
 
-    /// <inheritdoc cref="BackupStream.CanPause"/>
-    internal bool CanPause => _stream.CanPause;
-
     /// <summary>Opens a stream.</summary>
     /// <param name="worker">Cluster port of the worker.</param>
     /// <param name="origin">The name of the local store, or of a partition, such as <c>fleet/7</c>.</param>

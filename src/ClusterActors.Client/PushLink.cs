@@ -98,13 +98,11 @@ internal sealed class PushLink
 
     private PushException Refusal(Reply reply)
     {
-        // A worker reports invalid requests as out of range. Version 0.6 rejects the parameter for=push as a bad request.
-        var isOld = reply.Code is FailureCode.BadRequest or FailureCode.UnknownAction;
-        if (isOld || reply.Code == FailureCode.Unreachable)
+        if (reply.Code == FailureCode.Unreachable)
             _isRetired = true;
-        return isOld
-            ? new PushException(FailureCode.Unreachable, $"{Worker} runs a version before 0.7, which has no push API.")
-            : new PushException(reply.Code == FailureCode.OutOfRange ? FailureCode.BadRequest : reply.Code ?? FailureCode.Internal, reply.Msg ?? "");
+
+        // A worker reports invalid requests as out of range.
+        return new PushException(reply.Code == FailureCode.OutOfRange ? FailureCode.BadRequest : reply.Code ?? FailureCode.Internal, reply.Msg ?? "");
     }
 
     // It also answers the worker's pings while no request is pending.

@@ -54,12 +54,11 @@ internal sealed class PushRelay(Func<CancellationToken, Task<ViewReply>> view, C
         _dialing.Dispose();
     }
 
-    // Java servers report no version. The newest version goes first, because old workers refuse.
+    // Java servers report no version.
     private static IEnumerable<ServerView> Candidates(ViewReply fleet) => fleet.Nodes
         .Where(server => ServerRole.IsWorker(server.Role)
             && server is { State: ServerState.Up or ServerState.Draining, ClustersPort: > 0, Report.Version: not null })
-        .OrderByDescending(server => Version.TryParse(server.Report.Version!.Split('-', '+')[0], out var version) ? version : null)
-        .ThenBy(server => server.State == ServerState.Draining)
+        .OrderBy(server => server.State == ServerState.Draining)
         .ThenBy(_ => Random.Shared.Next());
 
     // After a rotation, both sides prove the current secrets on a new link.

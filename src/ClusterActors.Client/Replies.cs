@@ -46,26 +46,12 @@ internal static class Replies
 
     public static Protocol.Rooms.JobsView ReadJobs(ManagerReply answer)
     {
-        if (answer.Reply.Code == FailureCode.UnknownAction)
-        {
-            return Protocol.Rooms.JobsView.Failed(
-                FailureCode.UnknownAction,
-                $"The manager at {answer.Manager} runs version 0.9 or older, which cannot list or change jobs. Upgrade it, or use another manager.");
-        }
-
         ThrowIfRefused(answer);
         return Protocol.Rooms.JobsView.Read(answer.Reply) ?? throw Unreadable("jobs is missing or malformed");
     }
 
     public static Protocol.Rooms.ProjectionsView ReadProjections(ManagerReply answer)
     {
-        if (answer.Reply.Code == FailureCode.UnknownAction)
-        {
-            return Protocol.Rooms.ProjectionsView.Failed(
-                FailureCode.UnknownAction,
-                $"The manager at {answer.Manager} runs version 0.9 or older, which has no projections. Upgrade it, or use another manager.");
-        }
-
         ThrowIfRefused(answer);
         return Protocol.Rooms.ProjectionsView.Read(answer.Reply) ?? throw Unreadable("projections is missing or malformed");
     }

@@ -68,9 +68,7 @@ internal static class DeleteRoomsCommand
             }
         }
 
-        return new DeletedRooms(
-            count,
-            Problem: "no worker did it; it needs a manager and a worker of version 0.8 or later, and that worker must have any room type and a usable store");
+        return new DeletedRooms(count, Problem: "no worker did it; it needs a worker that has any room type and a usable store");
     }
 
     private static int Report(OperatorConsole console, RoomsRequest request, DeletedRooms deleted, bool json)

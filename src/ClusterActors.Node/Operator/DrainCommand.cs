@@ -66,10 +66,6 @@ internal static class DrainCommand
             console.WriteError(
                 progress.Ended is { } end ? $"{node} {end}." : $"{node} is not empty. Clients may be connecting to it without asking a manager; {undo}.");
         }
-        catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
-        {
-            console.WriteError($"{node} cannot move its clients, because it or the leader runs version 0.6 or older; {undo}.");
-        }
         catch (Exception failure) when (failure is OperationCanceledException or OutputClosedException)
         {
             await moves.StopAsync();

@@ -8,10 +8,10 @@ namespace ClusterActors.Node.Operator;
 /// <param name="View">The servers.</param>
 internal sealed record FleetStatus(ViewReply View)
 {
-    /// <summary>The data; null if the manager or the leader runs version 0.6, or if <see cref="DataError"/> is set.</summary>
+    /// <summary>The data; null if the view announces none, or if <see cref="DataError"/> is set.</summary>
     public DataView? Data { get; init; }
 
-    /// <summary>Why the leader's view is missing although the manager supports it; otherwise null.</summary>
+    /// <summary>Why the leader's view is missing; otherwise null.</summary>
     public string? DataError { get; init; }
 
     public FleetHealth Health => FleetHealth.Of(View, Data, DataError);
@@ -40,10 +40,6 @@ internal sealed class FleetReader(OperatorCall call) : IAsyncDisposable
         try
         {
             return status with { Data = await _leader.DataAsync(cancellation) };
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            return status;
         }
         catch (FleetException failure)
         {

@@ -92,8 +92,7 @@ internal static class RebalanceCommand
         { Workers.IsEmpty: true } => "No worker is up. See 'clusteractors status'.",
         { IsBalanced: true } => null,
         { Moves: > 0 } => "The workers are not balanced yet, because clients came or left meanwhile. Run 'clusteractors rebalance' again.",
-        _ => "The workers are not balanced, but no more clients can move. A client stays if it has a key or an origin, if it did not ask a manager, "
-            + "or if its worker runs version 0.6 or older.",
+        _ => "The workers are not balanced, but no more clients can move. A client stays if it has a key or an origin, or if it did not ask a manager.",
     };
 
     private static async Task<int> StopAsync(OperatorCall call)

@@ -107,8 +107,7 @@ internal static class ReloadCommand
         }
         catch (FleetException failure)
         {
-            var isOld = failure is RequestRefusedException { Code: FailureCode.UnknownAction };
-            return target with { Result = null, Failure = isOld ? "It runs version 0.6 or older, which cannot reload. Restart it instead." : failure.Message };
+            return target with { Result = null, Failure = failure.Message };
         }
     }
 

@@ -72,18 +72,10 @@ internal static class RoomsCommand
         {
             await using var client = options.Client(parsed, console);
             var request = read(parsed);
-            try
-            {
-                var view = await client.RoomsAsync(request, cancellation);
-                if (view.Silent.Count > 0)
-                    console.WriteError($"No reply from {string.Join(", ", view.Silent)}. The rooms there are not included.");
-                return print(console, request, view, parsed.GetValue(options.Json));
-            }
-            catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-            {
-                console.WriteError("This manager runs version 0.6 or older, which has no rooms. Upgrade it, or name another with --manager.");
-                return ExitCodes.Failed;
-            }
+            var view = await client.RoomsAsync(request, cancellation);
+            if (view.Silent.Count > 0)
+                console.WriteError($"No reply from {string.Join(", ", view.Silent)}. The rooms there are not included.");
+            return print(console, request, view, parsed.GetValue(options.Json));
         });
         return command;
     }

@@ -55,7 +55,7 @@ internal sealed record ServerRow
             : Of(server.Reported, server.StateWord, unicode)),
     ];
 
-    // Older managers do not report the role.
+    // The role of a voter is unknown until it has sent a status.
     private static string MarkOf(int? role) => role switch
     {
         ServerRole.Manager => "manager",

@@ -25,9 +25,6 @@ internal sealed class WorkerMoves(ManagerClient client, OperatorConsole console,
             console.WriteLine(CommandLines.Line(node, text, 0));
     };
 
-    /// <summary>Whether a refusal means that the leader or the worker runs version 0.6 or older.</summary>
-    public static bool IsTooOld(RequestRefusedException refusal) => refusal.Code == FailureCode.UnknownAction;
-
     /// <summary>Starts a move, and returns the number of clients that the worker will close.</summary>
     /// <exception cref="FleetException">The worker refused or did not reply.</exception>
     public async Task<int> StartAsync(string node, ServerCommand.MoveClients move, CancellationToken cancellation)
@@ -116,10 +113,6 @@ internal sealed class WorkerMoves(ManagerClient client, OperatorConsole console,
             try
             {
                 await client.CommandAsync(node, ServerCommand.MoveClients.Stop, by: console.By, cancellation: limit.Token);
-            }
-            catch (RequestRefusedException refusal) when (IsTooOld(refusal))
-            {
-                // Then no move has started either.
             }
             catch (Exception failure) when (failure is FleetException or OperationCanceledException)
             {

@@ -30,9 +30,9 @@ internal sealed class ActivityEndpoint(ManagerPool managers, NodeContext? node)
             // A standalone dashboard without a secret takes its user for an operator, but the fleet may admit it only as a viewer.
             return await AskAsync(new ActivityRequest(WithDetails: false), cancellation);
         }
-        catch (RequestRefusedException refusal) when (refusal.Code is FailureCode.UnknownAction or FailureCode.Unreachable)
+        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.Unreachable)
         {
-            // The manager runs version 0.9 or older, or is outside the Akka.Cluster.
+            // The manager is outside the Akka.Cluster.
             return OfThisNode(request);
         }
     }
@@ -42,7 +42,7 @@ internal sealed class ActivityEndpoint(ManagerPool managers, NodeContext? node)
 }
 
 internal sealed record ActivityJson(
-    [Description("Node ids of the workers that have reported. Those of version 0.9 or outside the Akka.Cluster report nothing.")] string[] Workers,
+    [Description("Node ids of the workers that have reported. Those outside the Akka.Cluster report nothing.")] string[] Workers,
     [Description("Node ids of the workers that were asked and have not replied.")] string[] Silent,
     [Description("The calls of all hubs.")] CallsJson HubCalls,
     [Description("The same over time.")] TimelineJson HubTimeline,

@@ -16,13 +16,10 @@ internal sealed class DataEndpoint(ManagerPool managers)
 
     private async Task<DataJson> AskAsync(CancellationToken stop)
     {
-        var reply = managers.Standalone is null ? await managers.Data.AskAsync(managers).WaitAsync(stop) : null;
-        if (reply?.Failure is { } failure)
-            throw failure;
-        if (reply?.View is { } view)
-            return DataJson.Of(view);
-        var reported = ReportedData.Of(await managers.ViewAsync(events: 0, stop));
-        return DataJson.Of(managers.AddOwnStore(reported)) with { Partial = true };
+        if (managers.Standalone is not null)
+            return DataJson.Of(managers.AddOwnStore(ReportedData.Of(await managers.ViewAsync(events: 0, stop)))) with { Partial = true };
+        var reply = await managers.Data.AskAsync(managers).WaitAsync(stop);
+        return DataJson.Of(reply.View ?? throw reply.Failure!);
     }
 }
 
@@ -34,7 +31,7 @@ internal sealed record DataJson(
     WireArray Partitions,
     WireArray LocalStores,
     WireArray Workers,
-    [Description("True from a standalone server or a manager of version 0.6 or older, which know neither lost stores nor the last backup.")]
+    [Description("True from a standalone server, which knows neither lost stores nor the last backup.")]
     bool? Partial = null,
     [Description("The schema in PostgreSQL that has the fleet store and the rooms. Such a fleet has no partitions.")] string? Schema = null,
     [Description("Why the server that replied cannot use that database.")] string? DatabaseProblem = null)

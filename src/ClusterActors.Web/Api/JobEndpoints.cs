@@ -44,7 +44,7 @@ internal sealed class JobEndpoints(RoomRequests requests)
             Count = (int)(Count.NumberIn(context) ?? JobsRequest.UsualCount),
             After = After.TextIn(context),
         };
-        return AskAsync(context, request, view => new JobListJson(view.Jobs ?? [], view.Next, view.Outdated ?? []));
+        return AskAsync(context, request, view => new JobListJson(view.Jobs ?? [], view.Next));
     }
 
     private void MapJobOrder(IEndpointRouteBuilder routes, JobsOrder order, string summary) => routes.MapCommand<JobsBody, ChangedJobsJson>(
@@ -73,8 +73,7 @@ internal sealed class JobEndpoints(RoomRequests requests)
 
 internal sealed record JobListJson(
     [Description("One page of jobs. It can be short or empty although another follows.")] ListedJob[] Jobs,
-    [Description("The value of after for the next page; missing on the last.")] string? Next,
-    [Description("Node ids of the workers that run version 0.9 or older. Their jobs can be missing, and cannot be changed.")] string[] Outdated);
+    [Description("The value of after for the next page; missing on the last.")] string? Next);
 
 internal sealed record ScheduleListJson([Description("All schedules, ordered by name.")] RoomSchedule[] Schedules)
 {

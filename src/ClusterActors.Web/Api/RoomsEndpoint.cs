@@ -71,22 +71,11 @@ internal static class RoomsEndpoint
             AskAsync(requests, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
     }
 
-    private static async Task<RoomsView> AskAsync(RoomRequests requests, string? node, RoomsRequest request, CancellationToken cancellation)
-    {
-        try
-        {
-            return await requests.SendAsync(
-                request.WhyNot(),
-                client => client.RoomsAsync(request, cancellation),
-                rooms => rooms is null ? Task.FromResult(RoomsView.Empty) : RoomReports.OfAsync(rooms, node!, hasLease: true, request, readsStore: true),
-                cancellation);
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            // The manager runs version 0.6 or older, under which no rooms run.
-            return RoomsView.Empty;
-        }
-    }
+    private static Task<RoomsView> AskAsync(RoomRequests requests, string? node, RoomsRequest request, CancellationToken cancellation) => requests.SendAsync(
+        request.WhyNot(),
+        client => client.RoomsAsync(request, cancellation),
+        rooms => rooms is null ? Task.FromResult(RoomsView.Empty) : RoomReports.OfAsync(rooms, node!, hasLease: true, request, readsStore: true),
+        cancellation);
 }
 
 internal sealed record RoomsJson(
@@ -141,7 +130,7 @@ internal sealed record RoomListJson(
         view.Saved?.Next,
         view.Running.DistinctBy(room => room.Id).ToDictionary(room => room.Id, room => room.Node),
         [.. view.Silent],
-        view.Saved is { } saved ? saved.Problem : "No worker has listed the saved rooms. That needs a worker with rooms, and version 0.8 on all nodes.");
+        view.Saved is { } saved ? saved.Problem : "No worker has listed the saved rooms. That needs a worker with rooms.");
 }
 
 internal sealed record RoomJson(

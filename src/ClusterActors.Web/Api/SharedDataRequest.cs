@@ -6,7 +6,7 @@ namespace ClusterActors.Web.Api;
 
 /// <summary>The leader's view of the data, or the failure of the request for it.</summary>
 /// <param name="View">The view.</param>
-/// <param name="Failure">Why there is none. Both are null if the leader runs version 0.6 or older.</param>
+/// <param name="Failure">Why there is none.</param>
 /// <param name="At">The timestamp of the reply.</param>
 internal sealed record DataReply(DataView? View, FleetException? Failure, long At);
 
@@ -56,7 +56,7 @@ internal sealed class SharedDataRequest(TimeProvider time) : IAsyncDisposable
         }
         catch (FleetException failure)
         {
-            return _last = new(null, failure is RequestRefusedException { Code: FailureCode.UnknownAction } ? null : failure, time.GetTimestamp());
+            return _last = new(null, failure, time.GetTimestamp());
         }
     }
 }

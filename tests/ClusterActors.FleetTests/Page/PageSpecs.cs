@@ -62,7 +62,7 @@ public class PageSpecs
         await ShowsAsync(page, "Local store old is unavailable");
         await page.HoldsAsync("document.querySelector('.data .problems code')?.textContent === 'backup adopt old --by worker-2'");
 
-        (fleet.LocalStores, fleet.IsOld) = ([], true);
+        fleet.LocalStores = [];
         await ShowsAsync(page, "All is well");
     }
 

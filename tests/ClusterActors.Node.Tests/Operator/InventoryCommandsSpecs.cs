@@ -80,13 +80,12 @@ public class InventoryCommandsSpecs
     }
 
     [Fact]
-    public async Task Backup_status_is_not_healthy_without_a_leader_but_works_with_an_old_one()
+    public async Task Backup_status_is_not_healthy_without_a_leader()
     {
         var (code, console) = await RunAsync("backup status", View with { Authority = null });
-        var old = await RunAsync("backup status", View, "action=2000&code=unknown-action&msg=no");
 
         Assert.Contains("are not shown: there is no leader", console.Output, StringComparison.Ordinal);
-        Assert.Equal((1, 0), (code, old.Code));
+        Assert.Equal(1, code);
     }
 
     [Fact]

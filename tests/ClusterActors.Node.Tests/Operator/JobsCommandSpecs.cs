@@ -34,27 +34,15 @@ public sealed class JobsCommandSpecs
     }
 
     [Fact]
-    public async Task A_list_goes_on_after_an_empty_page_warns_of_old_workers_and_prints_no_control_characters()
+    public async Task A_list_goes_on_after_an_empty_page_and_prints_no_control_characters()
     {
         await using var manager = ScriptedServer.Start(connection => Managers.Reply(
-            connection, Wire(new JobsView([], Next: "1-1")), Wire(new JobsView([Failing], Next: "1-2", Outdated: ["w1"]))));
+            connection, Wire(new JobsView([], Next: "1-1")), Wire(new JobsView([Failing], Next: "1-2"))));
         var console = new CapturedConsole();
 
         Assert.Equal(0, await console.RunAsync("jobs", "--count", "1", "--manager", manager.Address.ToString()));
 
         Assert.Equal(["  last error: No bank?[2J?.", "More jobs may follow. Continue with --after 1-2"], console.Lines.Skip(2).Take(2));
-        Assert.Contains("Version 0.9 or older runs on w1", console.Errors, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_manager_that_does_not_know_the_request_is_named_as_too_old()
-    {
-        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, "action=2000&code=unknown-action&msg=no action 81"));
-        var console = new CapturedConsole();
-
-        Assert.Equal(1, await console.RunAsync("jobs", "pause", "Billing", "--manager", manager.Address.ToString()));
-
-        Assert.Contains($"The manager at {manager.Address} runs version 0.9 or older", console.Errors, StringComparison.Ordinal);
     }
 
     [Fact]

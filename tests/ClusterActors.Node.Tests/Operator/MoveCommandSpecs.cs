@@ -49,14 +49,4 @@ public class MoveCommandSpecs
 
         Assert.Equal((0, "w-2  clients to move 30 -> 0\n"), (code, console.Output));
     }
-
-    [Fact]
-    public async Task Drain_over_names_the_version_of_a_worker_that_cannot_move_clients()
-    {
-        var (code, console) = await RunAsync(
-            "drain w-1 --over 1m", View(new() { ClientCount = 3 }, new()), "action=1000&clients=3", "action=2000&code=unknown-action&msg=no action 91");
-
-        Assert.Equal(1, code);
-        Assert.Contains("runs version 0.6 or older; it stays drained", console.Errors, StringComparison.Ordinal);
-    }
 }

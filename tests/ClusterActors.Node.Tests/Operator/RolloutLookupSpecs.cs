@@ -2,6 +2,7 @@ using ClusterActors.Client;
 using ClusterActors.Client.Tests;
 using ClusterActors.Node.Operator;
 using ClusterActors.Node.Operator.Rollouts;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.TestSupport;
 
@@ -32,15 +33,15 @@ public sealed class RolloutLookupSpecs
             isUnresolved ? "m-2: its name 'manager-2' cannot be resolved here" : "m-2: it has not started again", failure.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>Replies with the view, and refuses every other request.</summary>
+    /// <summary>Replies with the view, and to every other request with a view of no data.</summary>
     private static async Task ShowAsync(ScriptedConnection connection, ViewReply view)
     {
-        const string Refusal = $"action=2000&code={FailureCode.UnknownAction}&msg=unknown";
+        var noData = $"action=1000&data={Uri.EscapeDataString(new DataView("m-1").ToJson())}";
         await connection.AcceptAsync();
         try
         {
             while (await connection.ReadFrameAsync() is (not 0x88, var request))
-                await connection.SendTextAsync(request.Split('&').Contains("action=9") ? Views.Wire(view) : Refusal);
+                await connection.SendTextAsync(request.Split('&').Contains("action=9") ? Views.Wire(view) : noData);
             await connection.SendAsync([0x88, 0x00]);
         }
         catch (IOException)

@@ -46,16 +46,15 @@ test("failing methods come first, then slow ones, and unused ones last", () => {
 });
 
 test("a worker without figures is named with the reason, unless another line reports it", () => {
-  const worker = (node, more) => ({ node, isWorker: true, state: "up", release: "0.10.0", ...more });
+  const worker = (node, more) => ({ node, isWorker: true, state: "up", ...more });
   const rows = [
-    worker("fine"), worker("old", { release: "0.9.0" }), worker("mute"), worker("outside"),
+    worker("fine"), worker("mute"), worker("outside"),
     worker("known"), worker("dead", { state: "unreachable" }), worker("new", { starting: true }), worker("manager", { isWorker: false }),
   ];
 
   assert.deepEqual(lines(missingReports(activity({ workers: ["fine"], silent: ["mute", "known", "dead"] }), rows, ["known"])), [
     "1 No figures of hubs and rooms from mute: no reply",
-    "0 No figures of hubs and rooms from old: version 0.9 and older report nothing",
-    "0 No figures of hubs and rooms from outside: not in the Akka.Cluster, or the manager runs version 0.9",
+    "0 No figures of hubs and rooms from outside: not in the Akka.Cluster",
   ]);
 });
 

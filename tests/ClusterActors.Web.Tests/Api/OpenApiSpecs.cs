@@ -42,7 +42,7 @@ public sealed class OpenApiSpecs
             ("get", "/api/v1/rooms/list?type=cart&prefix=%0A", null, 400, "detail"),
             ("post", "/api/v1/rooms/retry", """{"type":"cart","id":"a"}""", 400, "detail"),
             ("post", "/api/v1/rooms/drop", """{"type":"cart","id":"a","key":"nope"}""", 400, "detail"),
-            ("get", "/api/v1/jobs?state=set-aside&count=5", null, 200, "outdated"),
+            ("get", "/api/v1/jobs?state=set-aside&count=5", null, 200, "jobs"),
             ("get", "/api/v1/jobs?state=done", null, 400, "detail"),
             ("post", "/api/v1/jobs/cancel", """{"type":"cart","id":"a"}""", 400, "detail"),
             ("post", "/api/v1/jobs/drop", """{"type":"cart","id":"a","all":true}""", 503, "detail"),

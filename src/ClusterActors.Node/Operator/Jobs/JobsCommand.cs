@@ -90,8 +90,6 @@ internal static class JobsCommand
         var console = call.Console;
         if (view.Failure is { } failure)
             return console.Fail(failure.Problem);
-        if (view.Outdated is [_, ..] outdated)
-            console.WriteError($"Version 0.9 or older runs on {string.Join(", ", outdated)}. The jobs there can be missing, and cannot be changed.");
         if (call.IsJson)
         {
             console.WriteLine(JsonLines.Serialize(view));

@@ -32,7 +32,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     /// <exception cref="FleetException">A manager refused a request or did not reply.</exception>
     public async Task RunAsync(ViewReply view, bool isDryRun, CancellationToken cancellation)
     {
-        if (view is { Voters.Count: 0, HasDataView: true } && !options.IsForced && (await client.DataAsync(cancellation)).Schema is not null)
+        if (view.Voters.Count == 0 && !options.IsForced && (await client.DataAsync(cancellation)).Schema is not null)
         {
             throw new RolloutException(
                 "this fleet runs on PostgreSQL, where a restarted instance has a new id. Let your platform replace the instances, as with "
@@ -47,8 +47,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
             return;
         }
 
-        var (first, data) = await ReadAsync(cancellation);
-        _stores = RolloutRules.HealthyStores(first, data);
+        _stores = RolloutRules.HealthyStores(await client.DataAsync(cancellation));
         for (var count = pending.Count; pending.Count > 0;)
         {
             view = await WaitUntilHealthyAsync(cancellation);
@@ -115,7 +114,6 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
             HasRestarted = true;
             await options.Restart.RunAsync(node, options.Timeout, console.Time, cancellation);
 
-            // Version 0.6 neither reports nor passes on an uptime. A worker then shows the restart by no longer draining.
             NodeProgram? program = null;
             await WaitAsync(
                 node.Name,
@@ -145,19 +143,12 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
 
     private async Task MoveClientsAsync(RolloutNode node, int clients, CancellationToken cancellation)
     {
-        try
-        {
-            var moves = new WorkerMoves(client, console, (name, text) => Show(name, "moving", text));
-            var left = await moves.EmptyAsync(node.Name, clients, options.Pace, cancellation);
-            if (left.Ended is { } end)
-                throw new RolloutException($"{node.Name} {end}");
-            if (!left.IsEmpty)
-                Show(node.Name, "moving", $"{left.Words}; the restart closes them");
-        }
-        catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
-        {
-            Show(node.Name, "moving", "not moving clients: it or the leader runs version 0.6 or older, so the restart closes them");
-        }
+        var moves = new WorkerMoves(client, console, (name, text) => Show(name, "moving", text));
+        var left = await moves.EmptyAsync(node.Name, clients, options.Pace, cancellation);
+        if (left.Ended is { } end)
+            throw new RolloutException($"{node.Name} {end}");
+        if (!left.IsEmpty)
+            Show(node.Name, "moving", $"{left.Words}; the restart closes them");
     }
 
     /// <summary>Returns a worker to service after a failure. That also stops its move.</summary>
@@ -190,7 +181,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
     private async Task<string?> WhyNotStoppableAsync(RolloutNode node, CancellationToken cancellation)
     {
         var (view, data) = await ReadAsync(cancellation);
-        var reasons = data is null ? StopVerdict.Quorum(node.Name, view.Voters) : StopVerdict.Of(node.Name, view, data).Reasons;
+        var reasons = StopVerdict.Of(node.Name, view, data).Reasons;
         return reasons.Append(WorkerMoves.ExplainMissingCapacity(view, node.Name)).FirstOrDefault(reason => reason is not null) is { } first
             ? $"it cannot stop safely: {first}"
             : null;
@@ -246,20 +237,11 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
         }
     }
 
-    /// <summary>Returns the leader's views. The data is null if the leader runs version 0.6 or older.</summary>
-    private async Task<(ViewReply View, DataView? Data)> ReadAsync(CancellationToken cancellation)
+    /// <summary>Returns the leader's views.</summary>
+    private async Task<(ViewReply View, DataView Data)> ReadAsync(CancellationToken cancellation)
     {
-        DataView? data = null;
-        try
-        {
-            // This also connects the client to the leader.
-            data = await client.DataAsync(cancellation);
-        }
-        catch (RequestRefusedException refusal) when (WorkerMoves.IsTooOld(refusal))
-        {
-            // The workers' reports show the local stores.
-        }
-
+        // This also connects the client to the leader.
+        var data = await client.DataAsync(cancellation);
         return (await client.ViewAsync(cancellation), data);
     }
 
@@ -275,7 +257,7 @@ internal sealed class Rollout(ManagerClient client, Func<ServerAddress, ManagerC
                     : (null, false);
             }
 
-            // A leader of version 0.6 does not pass on the version of a voter.
+            // The leader would show the last status that it has received, which may be that of the previous run.
             await using var manager = connect(node.Manager!.Value);
             var own = (await manager.ViewAsync(cancellation)).Voters.FirstOrDefault(voter => voter.Node == node.Name);
             return (own is null ? null : new NodeProgram(own.Release, own.Uptime is { } uptime ? TimeSpan.FromMilliseconds((double)uptime) : null), false);

@@ -50,20 +50,18 @@ internal static class RolloutRules
         .ThenBy(node => Find(view, node.Name)?.Report.ClientCount)
         .ThenBy(node => node.Name, StringComparer.Ordinal);
 
-    /// <summary>Returns the stores that are served and have all their replicas. <paramref name="data"/> is null if the leader runs version 0.6.</summary>
-    public static IReadOnlySet<string> HealthyStores(ViewReply view, DataView? data) => (data is null
-        ? view.Nodes.Where(server => server.State == ServerState.Up).SelectMany(server => server.Report.Origins)
-            .Where(origin => origin.State == OriginState.Serving && origin.Copies.All(copy => copy.IsThere)).Select(origin => origin.Origin)
-        : data.Stores.Where(store => store is { State: OriginState.Serving, Move: null } && store.Replicas.All(replica => replica.IsThere))
-            .Select(store => store.Name))
+    /// <summary>Returns the stores that are served and have all their replicas.</summary>
+    public static IReadOnlySet<string> HealthyStores(DataView data) => data.Stores
+        .Where(store => store is { State: OriginState.Serving, Move: null } && store.Replicas.All(replica => replica.IsThere))
+        .Select(store => store.Name)
         .ToHashSet(StringComparer.Ordinal);
 
     /// <summary>Returns why the fleet is not whole, or nothing.</summary>
     /// <param name="nodes">The nodes that must be up.</param>
     /// <param name="stores">The stores that must be healthy.</param>
     /// <param name="view">The leader's view.</param>
-    /// <param name="data">Its view of the data, if it has one.</param>
-    public static IEnumerable<string> Problems(IEnumerable<RolloutNode> nodes, IEnumerable<string> stores, ViewReply view, DataView? data)
+    /// <param name="data">Its view of the data.</param>
+    public static IEnumerable<string> Problems(IEnumerable<RolloutNode> nodes, IEnumerable<string> stores, ViewReply view, DataView data)
     {
         if (string.IsNullOrEmpty(view.Authority))
             yield return "there is no leader";
@@ -73,9 +71,9 @@ internal static class RolloutRules
                 yield return $"{node.Name} {problem}";
         }
 
-        if (data?.DatabaseProblem is { } outage)
+        if (data.DatabaseProblem is { } outage)
             yield return $"PostgreSQL is unavailable: {outage}";
-        else if (stores.Except(HealthyStores(view, data)).Any())
+        else if (stores.Except(HealthyStores(data)).Any())
             yield return "stores are moving or short of replicas (see 'backup status')";
     }
 

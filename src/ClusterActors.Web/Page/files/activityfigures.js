@@ -87,13 +87,11 @@ export function missingReports(activity, rows, known = []) {
   if (!activity) return [];
   const missing = rows.filter(({ isWorker, node, starting }) => isWorker && !starting && !activity.workers.includes(node) && !known.includes(node))
     .filter(server => !isLost(server));
-  const isOld = ({ release }) => !release || /^0\.\d\./.test(release);
   const line = (level, workers, why) => workers.length === 0 ? [] : [{ level, text: `No figures of hubs and rooms from ${namesOf(workers)}: ${why}` }];
   const unasked = missing.filter(({ node }) => !activity.silent.includes(node));
   return [
     ...line(Level.warning, missing.filter(({ node }) => activity.silent.includes(node)), "no reply"),
-    ...line(Level.fact, unasked.filter(isOld), "version 0.9 and older report nothing"),
-    ...line(Level.fact, unasked.filter(server => !isOld(server)), "not in the Akka.Cluster, or the manager runs version 0.9"),
+    ...line(Level.fact, unasked, "not in the Akka.Cluster"),
   ];
 }
 

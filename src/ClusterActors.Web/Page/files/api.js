@@ -57,27 +57,18 @@ export const remove = path => request("DELETE", path);
  * @returns A function that unsubscribes.
  */
 export function watch(onFleet, onState, onFailure, onEnd) {
-  let source, silence, retry, isOld;
+  let source, silence, retry;
 
   // A hung server keeps its connection open but sends nothing.
   const resetSilence = () => {
     clearTimeout(silence);
-    silence = setTimeout(() => onState(isOld ? "old" : "lost"), 4000);
+    silence = setTimeout(() => onState("lost"), 4000);
   };
   const open = () => {
     source = new EventSource(new URL("stream", root));
     source.addEventListener("fleet", event => {
       try {
         const fleet = JSON.parse(event.data);
-
-        // During an upgrade, a load balancer can choose an instance that does not judge the fleet yet. The next one may.
-        isOld = !fleet.health;
-        if (isOld) {
-          source.close();
-          retry = setTimeout(open, 500);
-          return;
-        }
-
         resetSilence();
         onState("open");
         onFleet(fleet);

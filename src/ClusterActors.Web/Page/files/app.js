@@ -28,7 +28,7 @@ import { Summary } from "./summary.js";
 // Commands and leader changes are marked in the plots, because they explain changes in load.
 const marked = ["command", "authority", "no-authority"];
 
-const waitingTexts = { open: "Loading …", lost: "The dashboard server is not responding.", old: "The dashboard server runs an older version than this page. Reload the page." };
+const waitingTexts = { open: "Loading …", lost: "The dashboard server is not responding." };
 
 function Page({ onFailure }) {
   const { session, hasEnded, losses, why, check, signOut } = useSession();
@@ -109,7 +109,7 @@ function Dashboard({ session, hasEnded, onSession, onSignOut, onFailure }) {
       <${Moves} rows=${rows} maySteer=${maySteer}/>
       <${Servers} rows=${rows} events=${events} maySteer=${maySteer} isStandalone=${isStandalone(fleet)} isApplication=${isApplication} isStale=${isStale} onAct=${setAction}/>
       <${Plots} plot=${plot} onRange=${setRange} isApplication=${isApplication} hasHandler=${hasHandler}/>
-      <${Data} ...${stored} isStale=${isStale} isStandalone=${isStandalone(fleet)}/>
+      <${Data} ...${stored} isStale=${isStale}/>
       <${Events} events=${events} isHidden=${fleet.eventsHidden}/>
     </div>
     ${room && html`<${RoomDialog} type=${room.type} id=${room.id} onEnd=${() => setRoom()}/>`}
@@ -119,7 +119,6 @@ function Dashboard({ session, hasEnded, onSession, onSignOut, onFailure }) {
 /** Returns the only problem to report while the whole page is stale. */
 function staleness({ state, why }) {
   if (state === "lost") return [{ level: Level.trouble, text: "The dashboard server is not responding. The data shown is stale" }];
-  if (state === "old") return [{ level: Level.trouble, text: "The dashboard server runs an older version than this page. Reload the page" }];
   if (state === "unknown") return [{ level: Level.trouble, text: `No manager is responding. The data shown is stale. ${why.replace(/\.$/, "")}` }];
 }
 

@@ -17,7 +17,7 @@ export function useData() {
   return { data, why };
 }
 
-export function Data({ data, why: ownWhy, isStale, isStandalone }) {
+export function Data({ data, why: ownWhy, isStale }) {
   const why = ownWhy || isStale;
   const [open, setOpen] = useState();
   if (data?.schema) return html`<${Database} data=${data} why=${why}/>`;
@@ -26,7 +26,7 @@ export function Data({ data, why: ownWhy, isStale, isStandalone }) {
   return html`<section class="card data ${why ? "stale" : ""}">
     <header>
       <h2>Data</h2>
-      <span class="quiet">${why ? "This view is stale." : data.partial && !isStandalone ? "The manager runs version 0.6 or older, and knows only the local stores of recent workers." : ""}</span>
+      <span class="quiet">${why ? "This view is stale." : ""}</span>
     </header>
     <dl class="totals">
       ${data.partitions.length > 0 && html`<div><dt>Partitions</dt><dd class="number">${served(data.partitions)}</dd></div>`}

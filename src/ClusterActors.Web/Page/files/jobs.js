@@ -46,7 +46,7 @@ function Controls({ rooms, onRoom }) {
   };
   const onJobOrder = (order, job) => send("jobs", order, job, { type: job.type, id: job.id, key: job.key });
   const onScheduleOrder = (order, schedule) => send("schedules", order, schedule, { name: schedule.name });
-  const { jobs, next, outdated = [] } = list.reply ?? {};
+  const { jobs, next } = list.reply ?? {};
   const why = list.why ?? schedules.why;
   const isAlert = why && showsWork(rooms.view, jobs);
   const setAside = setAsideCount(rooms.view);
@@ -54,7 +54,6 @@ function Controls({ rooms, onRoom }) {
     <header><h2>Jobs and schedules</h2></header>
     ${isAlert && html`<p class="notice level-2" role="alert">${jobs && "This view is stale. "}${why}</p>`}
     ${failure && html`<p class="notice level-2" role="alert">${failure}</p>`}
-    ${outdated.length > 0 && html`<p class="notice level-1">Version 0.9 or older runs on ${outdated.join(", ")}. The jobs there can be missing, and cannot be changed.</p>`}
     <${Schedules} schedules=${schedules.reply?.schedules ?? rooms.view.schedules} onOrder=${onScheduleOrder} isBusy=${isBusy}/>
     <div class="ranges" role="group" aria-label="State of the listed jobs">
       ${Object.entries(filters).map(([value, title]) => html`<button aria-pressed=${value === state} onClick=${() => setPlace({ state: value, pages: [""] })}>

@@ -103,13 +103,11 @@ internal static class ExportCommand
     /// <summary>Records a complete backup at the leader. Returns a warning if the backup was not recorded.</summary>
     private static async Task<string?> RecordAsync(TransferFleet fleet, FleetBackup backup, CancellationToken cancellation)
     {
-        if (backup.IsFromOldManager)
-            return "The manager runs version 0.6 or older. The file has only the local stores that it knows, and the backup was not recorded.";
         if (backup.Skipped.Count > 0)
             return $"The file lacks {string.Join(", ", backup.Skipped)}, so it does not count as the fleet's last backup.";
         try
         {
-            await fleet.RecordBackupAsync(cancellation);
+            await fleet.Managers.RecordBackupAsync(fleet.Console.By, cancellation);
             return null;
         }
         catch (FleetException failure)
@@ -121,8 +119,8 @@ internal static class ExportCommand
     private static IEnumerable<string> Describe(FleetBackup backup)
     {
         var stores = backup.Stores.ToLookup(store => FleetPartitions.NumberOf(store.Origin) is not null);
-        yield return backup.IsFromOldManager ? "fleet store: not included, because the manager does not know it"
-            : backup.Header.Partitions == 0 ? "fleet store: not in use"
+        yield return backup.Header.Partitions == 0
+            ? "fleet store: not in use"
             : $"fleet store: {CommandLines.Entries(stores[true].Sum(store => store.Count))} in {CommandLines.Counted(stores[true].Count(), "partition")}";
         foreach (var store in stores[false])
             yield return $"local store {store.Origin}: {CommandLines.Entries(store.Count)}";

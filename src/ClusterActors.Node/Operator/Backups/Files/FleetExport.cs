@@ -28,7 +28,6 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
     private DataView _view = null!;
     private string[] _names = [];
     private FleetFileHeader _header = null!;
-    private bool _isFromOldManager;
     private long _pagesRead;
     private int _storesDone;
 
@@ -55,7 +54,6 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
     public async Task<FleetBackup> RunAsync(CancellationToken cancellation)
     {
         _view = await fleet.DataAsync(cancellation);
-        _isFromOldManager = fleet.IsOld;
 
         // In the file, a database is a fleet store with one partition.
         _names = [.. _view.Stores.Select(store => store == _view.Database ? FleetPartitions.NameOf(0) : store.Name)];
@@ -112,13 +110,6 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
             await using var file = EntryFileWriter.Create(path);
             await using var snapshots = new PartitionSnapshots();
             await snapshots.ConnectAsync(partitions, OpenAsync, cancellation);
-            if (snapshots.CannotPause is { } old)
-            {
-                throw new TransferException(
-                    $"{PrimaryOf(view, old).Node} runs version 0.10 or older, and cannot pause its writes. No file was written. "
-                        + "Export again after the upgrade.");
-            }
-
             hasPaused = true;
             await snapshots.TakeAsync(cancellation);
             return await WriteAsync(file, new Moment(snapshots, view, Time.GetUtcNow()), cancellation);
@@ -149,7 +140,7 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
         }
 
         await file.CompleteAsync(cancellation);
-        return new FleetBackup(path, _header, Time.GetUtcNow(), stores, [.. _names.Where(skip.Contains)], _isFromOldManager);
+        return new FleetBackup(path, _header, Time.GetUtcNow(), stores, [.. _names.Where(skip.Contains)]);
     }
 
     /// <summary>Appends a store as it is now.</summary>
@@ -226,9 +217,8 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
 /// <param name="Ended">When the export ended. All snapshots were taken between the date in the header and this time.</param>
 /// <param name="Stores">The partitions and local stores in the file.</param>
 /// <param name="Skipped">The stores that were left out.</param>
-/// <param name="IsFromOldManager">Whether the list of stores came from a manager of version 0.6 or older.</param>
 internal sealed record FleetBackup(
-    string File, FleetFileHeader Header, DateTimeOffset Ended, IReadOnlyList<FileTransfer> Stores, IReadOnlyList<string> Skipped, bool IsFromOldManager)
+    string File, FleetFileHeader Header, DateTimeOffset Ended, IReadOnlyList<FileTransfer> Stores, IReadOnlyList<string> Skipped)
 {
     public long Count => Stores.Sum(store => store.Count);
 }

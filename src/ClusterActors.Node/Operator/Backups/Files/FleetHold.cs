@@ -25,10 +25,6 @@ internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
     private readonly Dictionary<string, DataWorkerView> _workers = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, HoldStatus> _statuses = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, bool> _begun = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, bool> _old = new(StringComparer.Ordinal);
-
-    /// <summary>The workers of version 0.11 or older, which cannot hold their rooms.</summary>
-    public IReadOnlyList<string> OldWorkers => [.. _old.Keys.Order(StringComparer.Ordinal)];
 
     /// <summary>The calls to rooms that have failed because of the hold.</summary>
     public long FailedCalls => _statuses.Values.Sum(status => status.FailedCalls);
@@ -43,7 +39,7 @@ internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
         return nodes;
     }
 
-    /// <summary>Asks all workers until no room runs on any of them, except on the <see cref="OldWorkers"/>.</summary>
+    /// <summary>Asks all workers until no room runs on any of them.</summary>
     /// <returns>What was missing when the wait ended, or null.</returns>
     public async Task<string?> ConfirmAsync(CancellationToken cancellation)
     {
@@ -141,17 +137,7 @@ internal sealed class FleetHold(TransferFleet fleet) : IAsyncDisposable
         if (!ServerAddress.TryParse(worker.Address ?? "", out var address, out _))
             return "The leader does not know its cluster port";
         await using var client = new ManagerClient([address], fleet.Settings, Time);
-        HoldStatus status;
-        try
-        {
-            status = await client.HoldAsync(request, cancellation);
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            _old[worker.Node] = true;
-            return null;
-        }
-
+        var status = await client.HoldAsync(request, cancellation);
         if (status.Hold is null)
             return null;
         if (status.Hold != _statuses.GetValueOrDefault(worker.Node)?.Hold)

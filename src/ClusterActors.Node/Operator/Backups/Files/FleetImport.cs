@@ -43,7 +43,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
 
         // Without --overwrite, no write replaces a room. One that runs before it is restored is reported as a collision.
         var replacesRooms = overwrite == true && plan.Steps.Zip(_imports).Any(each => each.First.Target is null && each.Second.HasRooms);
-        var writing = replacesRooms ? ReplaceRoomsAsync(collisions > 0, cancellation) : ExplainEndAsync(WriteAsync(overwrite, cancellation), cancellation);
+        var writing = replacesRooms ? ReplaceRoomsAsync(cancellation) : ExplainEndAsync(WriteAsync(overwrite, cancellation), cancellation);
         if (await writing is { } failure)
         {
             if (!replacesRooms)
@@ -53,7 +53,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
 
         foreach (var (step, import) in plan.Steps.Zip(_imports))
             _output.Written(step, import.Counts);
-        var stale = plan.Steps.Any(step => step.Target is null) ? await RefreshWorkersAsync(cancellation) : null;
+        var stale = plan.Steps.Any(step => step.Target is null) ? await new WorkerRefresh(fleet).RunAsync(cancellation) : null;
         if (hasRooms)
             await RebuildProjectionsAsync(cancellation);
         if (overwrite is null && _imports.Sum(import => import.Counts.Collisions) is > 0 and var late)
@@ -87,7 +87,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
 
     /// <summary>Writes while no room runs, so that the rooms of the file continue from one moment. Returns the failure, or null.</summary>
     /// <exception cref="TransferException">The rooms cannot be stopped. Nothing was written.</exception>
-    private async Task<string?> ReplaceRoomsAsync(bool hasCollisions, CancellationToken cancellation)
+    private async Task<string?> ReplaceRoomsAsync(CancellationToken cancellation)
     {
         var console = fleet.Console;
         await using var hold = new FleetHold(fleet);
@@ -97,17 +97,9 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             console.WriteError("Stopping all rooms until the import has ended.");
             if (await hold.ConfirmAsync(cancellation) is { } problem)
                 throw new TransferException($"Cannot stop the rooms. {problem} Nothing was written.");
-            if (hasCollisions && hold.OldWorkers is [_, ..])
-            {
-                throw new TransferException(
-                    $"{CannotHold(hold)} Nothing was written. Finish the upgrade first, or import into a new fleet without --overwrite.");
-            }
-
             isPartial = true;
             var failure = await ExplainEndAsync(WriteWhileHeldAsync(hold, cancellation), cancellation);
             isPartial = failure is not null;
-            if (hold.OldWorkers is [_, ..])
-                console.WriteError($"{CannotHold(hold)} Rooms that have run there during the import may disagree with the others.");
             return failure is null ? null : $"{failure} Rooms run again, and may disagree with each other.";
         }
         finally
@@ -117,8 +109,6 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             if (hold.FailedCalls > 0)
                 console.WriteError($"{CommandLines.Counted(hold.FailedCalls, "call")} to rooms failed with Unavailable during the import.");
         }
-
-        static string CannotHold(FleetHold hold) => $"Version 0.11 and older cannot stop their rooms for an import: {string.Join(", ", hold.OldWorkers)}.";
     }
 
     /// <summary>Writes all entries, and again if a worker was not held for the whole time. Returns the failure, or null.</summary>
@@ -138,20 +128,6 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
                 return cause;
             fleet.Console.WriteError($"{cause} Writing all entries again.");
         }
-    }
-
-    /// <summary>Returns why some workers have not confirmed that they serve the imported data, or null.</summary>
-    private async Task<string?> RefreshWorkersAsync(CancellationToken cancellation)
-    {
-        var refresh = new WorkerRefresh(fleet);
-        var problem = await refresh.RunAsync(cancellation);
-        if (refresh.OldWorkers is [_, ..] old)
-        {
-            fleet.Console.WriteError(
-                $"Restart {string.Join(", ", old)}. Version 0.10 and older keep the running rooms and the Data Protection keys from before the import.");
-        }
-
-        return problem;
     }
 
     /// <summary>Has the imported rooms delivered to the fleet's projections, because no save has done that.</summary>

@@ -60,9 +60,7 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
     private static ServerAddress? AddressOf(DataWorkerView? worker) =>
         worker is { IsLive: true, Address: { } text } && ServerAddress.TryParse(text, out var address, out _) ? address : null;
 
-    // On PostgreSQL, version 0.10 has no versions for the records of rooms.
-    private static EntryCondition ConditionOf(StoreResponse found) =>
-        found.Version is { } version && version != default ? EntryCondition.Of(version) : EntryCondition.Any;
+    private static EntryCondition ConditionOf(StoreResponse found) => EntryCondition.Of(found.Version!.Value);
 
     private StoreRequest RequestOf(ImportWrite write) => new(0, StoreOperation.Put, StoreRequest.AnyPartition, write.Entry.Utf8Key)
     {
@@ -140,8 +138,6 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
     private async Task<ForwardingLink> ConnectToAnyAsync(CancellationToken cancellation)
     {
         var view = await fleet.DataAsync(cancellation);
-        if (fleet.IsOld)
-            throw new TransferException($"Manager {view.Leader} runs version 0.6 or older, which has no fleet store. Upgrade the managers first.");
         ServerAddress[] workers = [.. view.StoreWorkers.Select(AddressOf).OfType<ServerAddress>()];
         if (workers.Length == 0)
             throw new NoWorkerException("No worker reports to the leader.");

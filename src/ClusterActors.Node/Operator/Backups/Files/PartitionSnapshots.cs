@@ -10,9 +10,6 @@ internal sealed class PartitionSnapshots : IAsyncDisposable
 
     private readonly ConcurrentDictionary<string, OriginReader> _readers = new(StringComparer.Ordinal);
 
-    /// <summary>A partition whose primary is too old to pause; null if all can.</summary>
-    public string? CannotPause => _readers.Where(reader => !reader.Value.CanPause).Select(reader => reader.Key).Min(StringComparer.Ordinal);
-
     public OriginReader this[string partition] => _readers[partition];
 
     /// <summary>Opens all links, so that the pause need not wait for any.</summary>

@@ -38,9 +38,6 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
 
     private const int MaxWaitSeconds = 86_400;
 
-    /// <summary>Whether the last view came from a manager of version 0.6 or older, which does not know the fleet store.</summary>
-    public bool IsOld { get; private set; }
-
     public static Option<int> WaitOption() => new("--wait")
     {
         Description = "How long to wait for a partition or store that is unavailable, for example during a failover.",
@@ -59,30 +56,8 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
     public static bool IsTransient(FleetException failure) =>
         failure is not (RequestRefusedException { Code: FailureCode.NotAuthorized } or WorkerUnreachableException { Status: (int)HttpStatusCode.Forbidden });
 
-    /// <summary>Returns the leader's view of all data, or the local stores that an older manager knows.</summary>
-    public async Task<DataView> DataAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            var view = await AskLeaderAsync(leader => leader.DataAsync(cancellation), cancellation);
-            IsOld = false;
-            return view;
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            IsOld = true;
-            return ReportedData.Of(await Managers.ViewAsync(cancellation));
-        }
-    }
-
-    /// <summary>Records a complete backup at the leader.</summary>
-    public Task RecordBackupAsync(CancellationToken cancellation) => AskLeaderAsync(
-        async leader =>
-        {
-            await leader.RecordBackupAsync(Console.By, cancellation);
-            return true;
-        },
-        cancellation);
+    /// <summary>Returns the leader's view of all data.</summary>
+    public Task<DataView> DataAsync(CancellationToken cancellation) => Managers.DataAsync(cancellation);
 
     /// <summary>Pauses before the next attempt. Returns false instead if <see cref="Wait"/> has passed since a timestamp.</summary>
     public async Task<bool> PauseAsync(long since, CancellationToken cancellation)
@@ -91,23 +66,6 @@ internal sealed record TransferFleet(ManagerClient Managers, ClientSettings Sett
             return false;
         await Task.Delay(Pause, Console.Time, cancellation);
         return true;
-    }
-
-    // During an upgrade the leader may be newer than the manager that replies, which cannot redirect an unknown request.
-    private async Task<T> AskLeaderAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
-    {
-        try
-        {
-            return await ask(Managers);
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            var view = await Managers.ViewAsync(cancellation);
-            if (view.Authority == view.Manager || !ServerAddress.TryParse(view.Holder ?? "", out var address, out _))
-                throw;
-            await using var leader = new ManagerClient([address], Settings, Console.Time);
-            return await ask(leader);
-        }
     }
 }
 

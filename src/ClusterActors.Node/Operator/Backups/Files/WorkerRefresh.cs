@@ -11,11 +11,8 @@ internal sealed class WorkerRefresh(TransferFleet fleet)
 {
     private const int MaxConcurrent = 16;
 
-    // The workers that have replied, and whether each knew the request.
+    // The workers that have confirmed.
     private readonly ConcurrentDictionary<string, bool> _replied = new(StringComparer.Ordinal);
-
-    /// <summary>The workers of version 0.10 or older, which need a restart.</summary>
-    public IReadOnlyList<string> OldWorkers => [.. _replied.Where(worker => !worker.Value).Select(worker => worker.Key).Order(StringComparer.Ordinal)];
 
     /// <summary>Asks each live worker until it has confirmed or has left the fleet.</summary>
     /// <returns>What has failed when the wait ended, or null.</returns>
@@ -64,10 +61,6 @@ internal sealed class WorkerRefresh(TransferFleet fleet)
         {
             await client.RefreshAsync(new RefreshRequest(fleet.Console.By), cancellation);
             _replied[worker.Node] = true;
-        }
-        catch (RequestRefusedException refusal) when (refusal.Code == FailureCode.UnknownAction)
-        {
-            _replied[worker.Node] = false;
         }
         catch (FleetException failure)
         {

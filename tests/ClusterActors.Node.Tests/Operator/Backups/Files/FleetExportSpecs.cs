@@ -62,18 +62,16 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
         Assert.True((await ExportFile.VerifyAsync(FilePath, default)).Fleet!.IsOneMoment);
     }
 
-    [Theory]
-    [InlineData(true, "b runs version 0.10 or older, and cannot pause its writes. No file was written. Export again after the upgrade.")]
-    [InlineData(false, "Cannot read all partitions at one moment. fleet/1 failed in the last attempt: too late. No file was written.")]
-    public async Task A_backup_that_cannot_be_one_moment_fails_and_leaves_no_file(bool isOld, string reason)
+    [Fact]
+    public async Task A_backup_that_cannot_be_one_moment_fails_and_leaves_no_file()
     {
         _fleet.Pausing = (origin, _) => origin == "fleet/1" ? "too late" : null;
-        _fleet.OldWorkers.UnionWith(isOld ? ["b"] : []);
 
         var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath, "--wait", "0");
 
         Assert.Equal((1, 0, 0), (code, Directory.GetFiles(_folder.Path).Length, _fleet.Recorded.Count));
-        Assert.StartsWith(reason, errors, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Cannot read all partitions at one moment. fleet/1 failed in the last attempt: too late. No file was written.", errors, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -146,29 +144,6 @@ public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
         Assert.Equal((4, false, """["gone"]"""), (json.GetProperty("count").GetInt32(), json.GetProperty("recorded").GetBoolean(), json.GetProperty("skipped").GetRawText()));
         Assert.Empty(_fleet.Recorded);
         Assert.Contains("gone: not in the file, because the export skipped it\n", (await _fleet.RunAsync("backup", "import", FilePath, "--dry-run")).Output, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_manager_of_version_0_6_gives_a_backup_of_the_local_stores_and_a_warning()
-    {
-        _fleet.IsOld = true;
-
-        var (code, _, errors) = await _fleet.RunAsync("backup", "export", FilePath);
-
-        Assert.Equal(0, code);
-        Assert.StartsWith("The manager runs version 0.6 or older.", errors, StringComparison.Ordinal);
-        Assert.Equal([.. From("a", "a"), .. From("b", "b")], await EntriesOfAsync(FilePath));
-    }
-
-    [Fact]
-    public async Task A_newer_leader_is_asked_instead_of_a_manager_of_version_0_6()
-    {
-        await using var old = new MockFleet { IsOld = true, Leader = _fleet.Manager };
-
-        Assert.Equal(0, (await old.RunAsync("backup", "export", FilePath)).Code);
-
-        Assert.Equal([.. From("fleet/0", "a"), .. From("fleet/1", "b")], await EntriesOfAsync(FilePath));
-        Assert.Single(_fleet.Recorded);
     }
 
     [Fact]

@@ -141,19 +141,15 @@ public sealed class FleetHoldSpecs : IAsyncLifetime, IDisposable
         Assert.Contains("was interrupted. Rooms run again, and may disagree with each other. The import is incomplete.", errors, StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData(InFleet, 1, "", "import: y. Nothing was written. Finish the upgrade")]
-    [InlineData(InFile, 0, "x", "import: y. Rooms that have run there")]
-    public async Task An_old_worker_makes_the_import_refuse_if_it_would_change_a_value(string stored, int exitCode, string writes, string error)
+    [Fact]
+    public async Task A_worker_that_has_left_its_address_to_another_does_not_stop_the_import()
     {
-        _fleet.OldWorkers.Add("y");
         _fleet.Replaced["gone"] = "y";
-        _fleet.Entries[Key] = (stored, 0);
+        _fleet.Entries[Key] = (InFleet, 0);
 
-        var (code, _, errors) = await ImportAsync("--overwrite");
+        var (code, _, _) = await ImportAsync("--overwrite");
 
-        Assert.Equal((exitCode, writes, 0), (code, string.Join(' ', _writes), _held.Count));
-        Assert.Contains(error, errors, StringComparison.Ordinal);
+        Assert.Equal((0, InFile, 0), (code, _fleet.Entries[Key].Item1, _held.Count));
     }
 
     [Theory]

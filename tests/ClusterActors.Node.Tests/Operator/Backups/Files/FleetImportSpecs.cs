@@ -171,16 +171,14 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_old_worker_and_a_file_of_several_moments_are_reported()
+    public async Task A_file_of_several_moments_is_reported()
     {
         await WriteFleetAsync(FilePath, ("fleet/0", [("$rooms/state/chat/a", Saved, 0)]), ("fleet/1", []));
-        _fleet.OldWorkers.Add("y");
 
         var (code, _, errors) = await ImportAsync();
 
         Assert.Equal(0, code);
         Assert.StartsWith("The partitions in this file show different moments.", errors, StringComparison.Ordinal);
-        Assert.Contains("\nRestart y. Version 0.10 and older keep", errors, StringComparison.Ordinal);
     }
 
     [Fact]

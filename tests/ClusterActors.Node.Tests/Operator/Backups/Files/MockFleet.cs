@@ -29,14 +29,8 @@ internal sealed class MockFleet : IAsyncDisposable
 
     public ServerAddress Manager { get; }
 
-    /// <summary>Whether the manager behaves like version 0.6. It then reports that each worker serves its own store.</summary>
-    public bool IsOld { get; set; }
-
     /// <summary>Whether the manager's view announces the view of the data.</summary>
     public bool HasDataView { get; init; }
-
-    /// <summary>The leader, if it is another manager.</summary>
-    public ServerAddress? Leader { get; set; }
 
     /// <summary>Whether the workers refuse links for lack of a secret.</summary>
     public bool NeedsSecret { get; set; }
@@ -50,9 +44,6 @@ internal sealed class MockFleet : IAsyncDisposable
 
     /// <summary>Returns the page of a worker's store after a key. It throws <see cref="IOException"/> to drop the link.</summary>
     public Func<string, string, string, ReadOnlyMemory<byte>> Page { get; set; } = (_, _, _) => default;
-
-    /// <summary>The workers that behave like version 0.10.</summary>
-    public HashSet<string> OldWorkers { get; } = [];
 
     /// <summary>Returns why a partition refuses a pause or its end, or null.</summary>
     public Func<string, BackupMessage, string?> Pausing { get; set; } = (_, _) => null;
@@ -158,12 +149,10 @@ internal sealed class MockFleet : IAsyncDisposable
             Recorded.Enqueue(backup.By);
         return request switch
         {
-            InventoryRequest when IsOld => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
-            Protocol.Activity.ActivityRequest => Reply.Failed(FailureCode.UnknownAction, "unknown action"),
+            Protocol.Activity.ActivityRequest => Reply.Failed(FailureCode.Unreachable, "this manager is outside the Akka.Cluster"),
             BackupStreamRequest when NeedsSecret => Reply.Failed(FailureCode.NotAuthorized, "use --secret-file"),
-            BackupStreamRequest when !OldWorkers.Contains(node) => Reply.Done(new Parameter("pause", "1")),
-            RefreshRequest => OldWorkers.Contains(node) ? Reply.Failed(FailureCode.UnknownAction, "unknown action") : Refresh(node),
-            HoldRequest hold => OldWorkers.Contains(node) ? Reply.Failed(FailureCode.UnknownAction, "unknown action") : Hold(node, hold),
+            RefreshRequest => Refresh(node),
+            HoldRequest hold => Hold(node, hold),
             InventoryRequest.View => new DataView("manager")
             {
                 IsSettled = IsSettled(),
@@ -175,13 +164,10 @@ internal sealed class MockFleet : IAsyncDisposable
                     .. _workers.Select(worker => new DataWorkerView(worker.Node) { Address = worker.Address.ToString(), IsLive = true }),
                 ],
             }.ToReply(),
-            ViewRequest => new ViewReply(_workers.Count, Leader is null ? "manager" : "leader", 1, "manager", [.. _workers.Select(worker => new ServerView(
-                worker.Node, ServerState.Up, worker.Address.Host, worker.Address.Port, 1, 0, new ServerReport
-                {
-                    Origins = IsOld ? [new OriginView(worker.Node, OriginState.Serving)] : [],
-                }))])
+            ViewRequest => new ViewReply(_workers.Count, "manager", 1, "manager", [.. _workers.Select(worker => new ServerView(
+                worker.Node, ServerState.Up, worker.Address.Host, worker.Address.Port, 1, 0, new ServerReport()))])
             {
-                Holder = (Leader ?? Manager).ToString(),
+                Holder = Manager.ToString(),
                 HasDataView = HasDataView,
             }.ToReply(),
             _ => Reply.Done(),
@@ -205,7 +191,6 @@ internal sealed class MockFleet : IAsyncDisposable
 
             if (message is BackupMessage.Pause or BackupMessage.Resume)
             {
-                Assert.DoesNotContain(node, OldWorkers);
                 await SendAsync(new BackupMessage.Paused(Pausing(origin, message)));
                 if (message is BackupMessage.Resume && origin == PingedPartition)
                 {
