@@ -83,9 +83,8 @@ internal sealed class DepartureActor : PartActor
             case GatewayEvents.LastCopiesAnswered answered when LastCopiesReply.Read(answered.Reply) is { } last:
                 HandleLastCopies(last);
                 break;
-            case GatewayEvents.LastCopiesAnswered answered
-                when _last is null && (answered.Reply.Code == FailureCode.UnknownAction || ++_failures > MaxFailuresAtFirst):
-                FinishWithoutLeader(answered.Reply.Code == FailureCode.UnknownAction ? "it runs an older version" : answered.Reply.Msg);
+            case GatewayEvents.LastCopiesAnswered answered when _last is null && ++_failures > MaxFailuresAtFirst:
+                FinishWithoutLeader(answered.Reply.Msg);
                 break;
             case GatewayEvents.LastCopiesAnswered:
                 Timers.StartSingleTimer(nameof(Ask), new Ask(), AskInterval);

@@ -110,7 +110,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         if (!stores.Rules.IsSoleVoter)
             router.Delay = TimeSpan.Zero;
         var links = system.ActorOf(
-            SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>(), BootClock.Instance), "store-links");
+            SharedLinksActor.Props(settings.Node, node.GetActor<GatewayActor>(), node.Get<ReplicaLease>()), "store-links");
         loop.Attach(node.Loops);
         if (router.Partitions.IsUsed && settings.ClustersSwitch)
             readiness.StoreProblem = "this server is waiting for the leader to send the placement of the fleet store";

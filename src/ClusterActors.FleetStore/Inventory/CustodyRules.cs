@@ -56,7 +56,7 @@ internal static class CustodyRules
             OwnState: not (OriginState.Waiting or OriginState.Broken),
             Origins.Count: < OriginView.MaxOrigins - 1,
         })
-        .Where(worker => worker.Node != store.Primary && (!asCustodian || (worker.CanKeep && worker.Node != store.Name)))
+        .Where(worker => worker.Node != store.Primary && (!asCustodian || worker.Node != store.Name))
         .Where(worker => worker.Origins.Count(origin => origin.State == OriginState.Restoring) < MaxTakeoversPerWorker)
         .OrderByDescending(worker => worker.Node == store.Name)
         .ThenByDescending(worker => store.InSync.Contains(worker.Node))
@@ -105,7 +105,7 @@ internal static class CustodyRules
             return false;
 
         // A takeover is running or will be ordered. The register may name its worker before that worker reports the store.
-        return fleet.Workers.Values.Any(worker => worker.AcceptsStores && (worker.CanKeep || worker.Node == store.Home));
+        return fleet.Workers.Values.Any(worker => worker.AcceptsStores);
     }
 
     private static CustodyEffect? Next(LocalStoreFacts store, FleetFacts fleet, TimeSpan? orphanedFor, TimeSpan lease)

@@ -103,9 +103,6 @@ internal sealed record WorkerFacts(string Node)
     /// <summary>The id of its current run.</summary>
     public string? Run { get; init; }
 
-    /// <summary>Whether its version can be a custodian and moves replicas off a decommissioned worker.</summary>
-    public bool CanKeep { get; init; }
-
     public bool IsDecommissioned { get; init; }
 
     /// <summary>For how long it has been about to stop; null unless it has announced that.</summary>

@@ -192,7 +192,6 @@ internal sealed class InventoryActor : PartActor
             IsUnheard = server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left && running.Contains(server.Node),
             HasLeft = server.Presence == Presence.Left,
             Run = server.Report.Run,
-            CanKeep = server.Report.Decommissioned is not null,
             IsDecommissioned = server.Report.Decommissioned == true,
             FreeBytes = server.Report.FreeBytes,
             Origins = server.Report.Origins,

@@ -132,8 +132,6 @@ internal static class LocalStoreViews
                 : Waits($"no other worker can take over the store from {leaving}", "Start another worker");
         }
 
-        if (!fleet.Worker(view.Primary!).CanKeep)
-            return Waits($"{view.Primary} runs an older version, which does not move its replica off {leaving}", $"Upgrade {view.Primary}");
         return fleet.Workers.Values.Any(worker => worker.AcceptsStores && !view.Holders.Contains(worker.Node))
             ? view with { Move = $"moving a replica off {leaving}" }
             : Waits($"no other worker can take over the replica from {leaving}", "Start another worker");

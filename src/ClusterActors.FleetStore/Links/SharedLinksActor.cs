@@ -13,13 +13,12 @@ namespace ClusterActors.FleetStore.Links;
 /// <summary>
 /// Keeps one link to each other worker, which carries the replication of all partitions and the forwarded requests in both
 /// directions (PROTOCOL.md section 4.19). It answers <see cref="PeerLinkCommands.Dial"/> as the gateway does, but with a channel
-/// of that link. A worker of version 0.7 gets a link per stream. The actor has one behavior.
+/// of that link. The actor has one behavior.
 /// </summary>
 /// <param name="node">This worker.</param>
 /// <param name="gateway">Opens links.</param>
 /// <param name="lease">Must know the lease of a worker before its primaries use a link, whichever side has dialed (rule B5).</param>
-/// <param name="clock">The lease clock.</param>
-internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLease lease, TimeProvider clock) : UntypedActor, IWithTimers
+internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLease lease) : UntypedActor, IWithTimers
 {
     /// <summary>Names the actors that are offered the channels which other workers open.</summary>
     public sealed record Begin(IActorRef Partitions, IActorRef Router) : INoSerializationVerificationNeeded;
@@ -36,9 +35,6 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
         /// <summary>The link that the peer has dialed at the same time, while this worker's own may still open.</summary>
         public IActorRef? Held { get; set; }
 
-        /// <summary>Until when it counts as a worker that has no shared links.</summary>
-        public TimeSpan UnsharedUntil { get; set; }
-
         public List<(PeerLinkCommands.Dial Dial, IActorRef Owner)> Waiting { get; } = [];
     }
 
@@ -46,7 +42,6 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
     private const int MaxChannels = 4 * FleetPartitions.MaxCount;
 
     private static readonly TimeSpan HoldFor = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan UnsharedFor = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, Peer> _peers = [];
     private readonly Dictionary<IActorRef, SharedLink> _links = [];
@@ -54,10 +49,8 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    private TimeSpan Now => clock.GetElapsedTime(0);
-
-    public static Props Props(string node, IActorRef gateway, ReplicaLease lease, TimeProvider clock) =>
-        Akka.Actor.Props.Create(() => new SharedLinksActor(node, gateway, lease, clock)).WithDispatcher(StoreLoopDispatcher.Name);
+    public static Props Props(string node, IActorRef gateway, ReplicaLease lease) =>
+        Akka.Actor.Props.Create(() => new SharedLinksActor(node, gateway, lease)).WithDispatcher(StoreLoopDispatcher.Name);
 
     protected override void PostStop()
     {
@@ -127,12 +120,6 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
             return;
         }
 
-        if (Now < peer.UnsharedUntil)
-        {
-            gateway.Tell(dial, owner);
-            return;
-        }
-
         peer.Waiting.Add((dial, owner));
         if (peer.Dialing is not null)
             return;
@@ -178,12 +165,7 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
             HandleDialFailure(other, $"{opened.Node} has its address");
         if (opened.IsDialed && peer.Dialing == opened.Address)
             peer.Dialing = null;
-        if (!opened.IsShared)
-        {
-            peer.UnsharedUntil = Now + UnsharedFor;
-            opened.Link.Tell(new PeerLinkCommands.Close("the worker has no shared links"));
-        }
-        else if (opened.IsDialed && peer.Link is { Dialed: null } && peer.Waiting.Count == 0 && string.CompareOrdinal(node, opened.Node) > 0)
+        if (opened.IsDialed && peer.Link is { Dialed: null } && peer.Waiting.Count == 0 && string.CompareOrdinal(node, opened.Node) > 0)
         {
             opened.Link.Tell(new PeerLinkCommands.Close("there is another link to this worker"));
         }

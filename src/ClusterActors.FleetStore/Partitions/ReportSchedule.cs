@@ -12,19 +12,6 @@ internal enum ReportPhase
     Asking,
 }
 
-/// <summary>What became of a report.</summary>
-internal enum ReportOutcome
-{
-    /// <summary>The leader has sent its table, or confirmed the previous one.</summary>
-    Answered,
-
-    /// <summary>The leader's version has no fleet store.</summary>
-    Unsupported,
-
-    /// <summary>There is no leader, or its table cannot be read.</summary>
-    Failed,
-}
-
 /// <summary>Decides when a worker reports its partitions to the leader. Times are those of the lease clock. Pure.</summary>
 /// <param name="AnsweredAt">When the leader last answered, or else when the worker started.</param>
 internal sealed record ReportSchedule(TimeSpan AnsweredAt)
@@ -55,18 +42,18 @@ internal sealed record ReportSchedule(TimeSpan AnsweredAt)
     public ReportSchedule Replied() => this with { Phase = ReportPhase.Waiting };
 
     /// <summary>Plans the report that follows a reply.</summary>
-    /// <param name="outcome">What became of the previous report.</param>
+    /// <param name="isAnswered">Whether the leader has sent its table, or confirmed the previous one.</param>
     /// <param name="hasStore">Whether the table in use has a store.</param>
     /// <param name="isStoreUsed">Whether this worker uses the fleet store.</param>
     /// <param name="rules">The planner's timing.</param>
     /// <param name="now">The lease clock.</param>
-    public ReportSchedule PlanNext(ReportOutcome outcome, bool hasStore, bool isStoreUsed, PlannerRules rules, TimeSpan now)
+    public ReportSchedule PlanNext(bool isAnswered, bool hasStore, bool isStoreUsed, PlannerRules rules, TimeSpan now)
     {
         if (IsExpedited || (IsStoreWanted && !hasStore))
             return DueBy(now + ExpeditedInterval);
-        if (outcome != ReportOutcome.Failed && !hasStore && !isStoreUsed)
+        if (isAnswered && !hasStore && !isStoreUsed)
             return DueBy(now + rules.IdleReportInterval);
-        return DueBy(now + (outcome == ReportOutcome.Answered ? rules.ReportInterval : rules.ReportInterval / 2));
+        return DueBy(now + (isAnswered ? rules.ReportInterval : rules.ReportInterval / 2));
     }
 
     private ReportSchedule DueBy(TimeSpan time) => time < DueAt ? this with { DueAt = time } : this;

@@ -23,13 +23,14 @@ internal sealed record PartitionsReport(string Node, string Address)
     /// <summary>Whether it leaves only because it stops, so that it may return.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>Whether its version and settings allow a second replica although <c>backup.copies</c> is 1.</summary>
+    /// <summary>Whether its settings allow a second replica although <c>backup.copies</c> is 1.</summary>
     public bool Grows { get; init; }
 
     /// <summary>The workers that it has been unable to reach for a while.</summary>
     public string[]? Unreachable { get; init; }
 
-    /// <summary>The <see cref="Ownership.Rank"/> of the newest entry that it knows of each partition; null from version 0.7.</summary>
+    /// <summary>The <see cref="Ownership.Rank"/> of the newest entry that it knows of each partition.</summary>
+    /// <remarks>It is sent even if it is empty. A leader of version 0.16 sends no registers while a report lacks it.</remarks>
     public long[]? Ranks { get; init; }
 
     /// <summary>Those entries, for the partitions whose registers the voters have lost.</summary>

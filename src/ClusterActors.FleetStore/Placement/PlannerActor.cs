@@ -196,11 +196,7 @@ internal sealed class PlannerActor : PartActor
         {
             Store = register.Store,
             Replaces = register.Replaces,
-
-            // Version 0.7 has no use for the registers, and limits the table to the size of a client's message.
-            Rows = facts.Workers.Values.All(worker => worker.Report.Ranks is not null || worker.Report.IsLeaving)
-                ? plan.Rows
-                : [.. plan.Rows.Select(row => row with { Register = null })],
+            Rows = plan.Rows,
             Addresses = facts.Workers.Where(worker => named.Contains(worker.Key) || worker.Value.Replicas.Count > 0 || worker.Value.Primaries.Count > 0)
                 .ToImmutableSortedDictionary(worker => worker.Key, worker => worker.Value.Report.Address, StringComparer.Ordinal),
             IsRepairing = plan.IsRepairing,

@@ -99,7 +99,7 @@ internal sealed class PeerLinkActor : DialedActor
         {
             IsDialed = true,
             Address = _dial.Address,
-            IsShared = _dial.IsShared && reply.Find("shared") == "1",
+            IsShared = _dial.IsShared,
             Lease = ReadLease(reply.Find("lease")),
         });
         NotifyOpened(isCshBBrain: false, hasOwner: true);

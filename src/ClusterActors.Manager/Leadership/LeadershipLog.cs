@@ -56,7 +56,7 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 break;
             case LeadershipNotice.ConfigurationOverruled overruled when overruled.Used.Voters.SequenceEqual(overruled.Configured.Voters):
                 log.Warning(
-                    "The voters keep their lease of {Used} s until all of them run with authority.lease = {Configured} s, and with version 0.10 or later",
+                    "The voters keep their lease of {Used} s until all of them run with authority.lease = {Configured} s",
                     overruled.Used.Lease.TotalSeconds, overruled.Configured.Lease.TotalSeconds);
                 break;
             case LeadershipNotice.ConfigurationOverruled overruled:

@@ -102,7 +102,7 @@ internal sealed record Downing(string Self)
         var actedAt = lost.All(member => Members[member].IsRevoked) ? ActedAt : now;
         return hasHost ? (this with { Members = Members.RemoveRange(lost), ActedAt = actedAt }, lost) : (this, []);
 
-        // A member that never asks for a lease runs an older version. It gets the same time from when it became unreachable.
+        // A member may never have asked this leader for a lease. It gets the same time from when it became unreachable.
         bool IsLost(WatchedMember member) =>
             (member.IsRevoked || member.UnreachableSince is not null) && now - (member.GrantedAt ?? member.UnreachableSince) >= lease;
     }

@@ -212,7 +212,7 @@ internal sealed class LeaseActor : PartActor
         foreach (var (key, member) in _members)
         {
             var mayLead = key == _state.Leader || (isOverdue && AkkaClusterConfig.NodeOf(member.Roles) == leader.Node);
-            if ((asksAll || mayLead) && member.HasRole(MemberRoles.Leases))
+            if (asksAll || mayLead)
                 Context.ActorSelection(new RootActorPath(member.Address) / "user" / Name).Tell(request, Self);
         }
     }
@@ -289,7 +289,7 @@ internal sealed class LeaseActor : PartActor
             _warnAt = null;
             Log.Warning(
                 "This node has no lease yet, so it runs no rooms or actors. "
-                    + "The fleet needs a leader that runs version 0.7 or later with akkaMember = on, and whose akkaPort is reachable");
+                    + "The fleet needs a leader with akkaMember = on, whose akkaPort is reachable");
         }
     }
 

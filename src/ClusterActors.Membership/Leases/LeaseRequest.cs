@@ -6,7 +6,7 @@ using Akka.Serialization;
 
 namespace ClusterActors.Membership.Leases;
 
-/// <summary>A message of the lease protocol. Only members with <see cref="MemberRoles.Leases"/> can read it.</summary>
+/// <summary>A message of the lease protocol.</summary>
 internal interface ILeaseMessage : IDeadLetterSuppression
 {
     /// <summary>The random id of the sender's actor system, which distinguishes members at one address.</summary>
@@ -27,7 +27,7 @@ internal sealed record LeaseRequest(long Uid, TimeSpan SentAt, int Suspects) : I
 /// <param name="Quorum">If the sender is a voter that knows of no acting leader, the size of a majority of voters; otherwise 0.</param>
 internal sealed record LeaseReply(long Uid, TimeSpan SentAt, LeaseReplyKind Kind, TimeSpan Duration, int Quorum) : ILeaseMessage
 {
-    /// <summary>The epoch of a leader that keeps the rules M3 and M4; 0 from other members.</summary>
+    /// <summary>The epoch of the leader (M3, M4); 0 from other members.</summary>
     public long Epoch { get; init; }
 }
 
@@ -53,8 +53,7 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
     private const string Request = "q";
     private const string Reply = "r";
     private const int RequestBytes = 20;
-    private const int ReplyBytes = 29;
-    private const int ReplyWithEpochBytes = ReplyBytes + sizeof(long);
+    private const int ReplyBytes = 37;
 
     public override int Identifier => 9391;
 
@@ -65,10 +64,10 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
         if (obj is LeaseRequest request)
             return Begin(RequestBytes, request.Uid, request.SentAt, request.Suspects);
         var reply = (LeaseReply)obj;
-        var bytes = Begin(ReplyWithEpochBytes, reply.Uid, reply.SentAt, reply.Quorum);
+        var bytes = Begin(ReplyBytes, reply.Uid, reply.SentAt, reply.Quorum);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(20), reply.Duration.Ticks);
         bytes[28] = (byte)reply.Kind;
-        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(ReplyBytes), reply.Epoch);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(29), reply.Epoch);
         return bytes;
     }
 
@@ -83,7 +82,7 @@ internal sealed class LeaseSerializer(ExtendedActorSystem system) : SerializerWi
             ? new LeaseRequest(uid, sentAt, count)
             : new LeaseReply(uid, sentAt, (LeaseReplyKind)bytes[28], new TimeSpan(BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(20))), count)
             {
-                Epoch = bytes.Length < ReplyWithEpochBytes ? 0 : BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(ReplyBytes)),
+                Epoch = BinaryPrimitives.ReadInt64LittleEndian(bytes.AsSpan(29)),
             };
     }
 

@@ -38,7 +38,7 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
     {
         (_association, _owner, _log) = (association, owner, log);
         association.OnDequeued = NoteDequeued;
-        association.OnTick = association.IsConfirmed ? CheckConfirmations : null;
+        association.OnTick = CheckConfirmations;
         Send(System.Text.Encoding.UTF8.GetBytes($"akka.{association.LocalAddress}"));
         owner.Tell(new BulkEvent.Opened(association.RemoteAddress, this), ActorRefs.NoSender);
         association.ReadHandlerSource.SetResult(this);
@@ -46,13 +46,8 @@ internal sealed class BulkConnection : IBulkConnection, IHandleEventListener
 
     public bool HasRoom => Volatile.Read(ref _queuedBytes) < HighWaterBytes;
 
-    /// <summary>Keeps the backlog out of a dialed socket. If the peer sends no confirmations, the acknowledgements of TCP take their place.</summary>
-    public static void ConfigureSender(Socket socket, bool isConfirmed)
-    {
-        TrySet(socket, NotSentLowWater, HighWaterBytes);
-        if (!isConfirmed)
-            TrySet(socket, UserTimeout, (int)(Confirmations.LossTicks * Confirmations.Interval).TotalMilliseconds);
-    }
+    /// <summary>Keeps the backlog out of a dialed socket.</summary>
+    public static void ConfigureSender(Socket socket) => TrySet(socket, NotSentLowWater, HighWaterBytes);
 
     /// <summary>Limits how long an accepted socket outlives its loss. Its unacknowledged confirmations suspend TCP's keep-alive.</summary>
     public static void ConfigureReceiver(Socket socket) => TrySet(socket, UserTimeout, LostInputMilliseconds);
@@ -123,7 +118,7 @@ internal sealed class BulkInput(FleetAssociation association, IActorRef receiver
 
     public void Start()
     {
-        association.OnTick = association.IsConfirmed ? Confirm : null;
+        association.OnTick = Confirm;
         association.ReadHandlerSource.SetResult(this);
     }
 

@@ -48,7 +48,6 @@ internal sealed class FleetAssociation : AssociationHandle
         : base(local, remote)
     {
         (_proofs, _canAnnounce) = identity.Track(stream);
-        IsConfirmed = FleetIdentity.IsConfirmed(stream);
         socket.IsAuthenticated = true;
         _socket = socket;
         _stream = stream;
@@ -60,9 +59,6 @@ internal sealed class FleetAssociation : AssociationHandle
 
     /// <summary>Runs once per <see cref="Confirmations.Interval"/> on the thread of the timers.</summary>
     public Action? OnTick { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    /// <summary>Whether this is a <see cref="BulkConnection"/> with <see cref="Confirmations"/>.</summary>
-    public bool IsConfirmed { get; }
 
     /// <summary>The total length of the messages that have arrived, including the start of an incomplete one.</summary>
     public long ReceivedBytes => Volatile.Read(ref _receivedBytes);

@@ -49,11 +49,7 @@ internal sealed class FleetIdentity
     // A peer that negotiates no protocol gets no announcements.
     private static readonly SslApplicationProtocol WithAnnouncements = new("cluster-actors/2");
 
-    // Versions up to 0.14 lack it.
-    private static readonly SslApplicationProtocol Bulk = new("cluster-actors-bulk/1");
-
-    // Version 0.15 lacks it.
-    private static readonly SslApplicationProtocol ConfirmedBulk = new("cluster-actors-bulk/2");
+    private static readonly SslApplicationProtocol Bulk = new("cluster-actors-bulk/2");
 
     private readonly SslStreamCertificateContext _own;
     private readonly byte[] _publicKey;
@@ -78,7 +74,7 @@ internal sealed class FleetIdentity
         ClientCertificateRequired = true,
         RemoteCertificateValidationCallback = HasKey,
         CertificateChainPolicy = CertificateRules.Offline,
-        ApplicationProtocols = [ConfirmedBulk, Bulk, WithAnnouncements],
+        ApplicationProtocols = [Bulk, WithAnnouncements],
         AllowRenegotiation = false,
         AllowTlsResume = false, // authenticate every connection
     };
@@ -94,22 +90,19 @@ internal sealed class FleetIdentity
         AllowTlsResume = false,
     };
 
-    /// <summary>The options for a <see cref="BulkConnection"/>. Version 0.14 picks the last protocol, instead of logging a refusal.</summary>
+    /// <summary>The options for a <see cref="BulkConnection"/>. A peer that is too old picks the last protocol, which tells that from a wrong secret.</summary>
     public SslClientAuthenticationOptions BulkClient
     {
         get
         {
             var options = Client;
-            options.ApplicationProtocols = [ConfirmedBulk, Bulk, WithAnnouncements];
+            options.ApplicationProtocols = [Bulk, WithAnnouncements];
             return options;
         }
     }
 
     /// <summary>Returns whether both sides have agreed on a <see cref="BulkConnection"/>.</summary>
-    public static bool IsBulk(SslStream stream) => stream.NegotiatedApplicationProtocol == Bulk || IsConfirmed(stream);
-
-    /// <summary>Returns whether they have also agreed on <see cref="Confirmations"/>.</summary>
-    public static bool IsConfirmed(SslStream stream) => stream.NegotiatedApplicationProtocol == ConfirmedBulk;
+    public static bool IsBulk(SslStream stream) => stream.NegotiatedApplicationProtocol == Bulk;
 
     /// <summary>Starts to track the peer's secrets on a connection that this identity has authenticated.</summary>
     /// <returns>

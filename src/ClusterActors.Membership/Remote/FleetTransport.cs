@@ -165,11 +165,11 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
                 var (stream, options) = (new SslStream(socket), isBulk ? identity.BulkClient : identity.Client);
                 await OpenSslBuffers.ReleaseWhenIdleAsync(() => stream.AuthenticateAsClientAsync(options, limit.Token)).ConfigureAwait(false);
                 if (isBulk)
-                    BulkConnection.ConfigureSender(connected, FleetIdentity.IsConfirmed(stream));
+                    BulkConnection.ConfigureSender(connected);
                 if (FleetIdentity.IsBulk(stream) == isBulk)
                     return Open(socket, stream, identity, remoteAddress);
                 await stream.DisposeAsync().ConfigureAwait(false);
-                throw new InvalidAssociationException($"{remoteAddress} has version 0.14 or earlier");
+                throw new InvalidAssociationException($"{remoteAddress} runs a version that is too old for this fleet. Upgrade it");
             }
             catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException)
             {
@@ -242,7 +242,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
             if (!ReleaseSlot(slot, socket))
                 return; // a newer connection has evicted and closed this one
             var isBulk = FleetIdentity.IsBulk(stream);
-            if (FleetIdentity.IsConfirmed(stream))
+            if (isBulk)
                 BulkConnection.ConfigureReceiver(accepted);
             var association = Open(socket, stream, identity!, ToAddress(from.Address.ToString(), from.Port));
             if (isBulk)

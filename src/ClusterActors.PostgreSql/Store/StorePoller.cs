@@ -45,9 +45,6 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     // P4: a watcher renews watched_until when less than this is left.
     private const string RenewalLead = "interval '8 s'";
 
-    // P9: a second more than the function's max_watch_lead, so that the sweep surely moves the clock.
-    private const string LeadOfVersion08 = "interval '21 s'";
-
     // In microseconds. An entry can become visible after its expiry, if its commit is slow. The full search of each minute finds the slowest.
     private const long CommitMargin = 2_000_000;
 
@@ -75,7 +72,7 @@ internal sealed class StorePoller(FleetDatabase database, Action<StoreResponse> 
     // need a sweep only when they are twice as old. With min(), a plan that was made for a small table can read its whole index.
     private readonly string _poll = $"""
         SELECT latest, watched_until > now() + {RenewalLead},
-            coalesce(expiry <= micros OR aging < micros - {Retention}, false) OR (latest > clock.version AND watched_until > now() + {LeadOfVersion08}),
+            coalesce(expiry <= micros OR aging < micros - {Retention}, false),
             ARRAY(SELECT coalesce((SELECT due FROM {database.Schema}.clusteractors_room_alarms WHERE shard = number ORDER BY due LIMIT 1), {long.MaxValue})
                 FROM generate_series(0, {AlarmIndex.Shards - 1}) AS number),
             current_setting('transaction_read_only')::boolean, changes.*, (SELECT count(*) FROM {database.Schema}.clusteractors_nodes), backed_up_at,

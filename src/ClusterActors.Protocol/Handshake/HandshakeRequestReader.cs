@@ -91,8 +91,7 @@ internal static class HandshakeRequestReader
         }
         else if (Ascii.EqualsIgnoreCase(name, "Auth"u8))
         {
-            // Older servers send 1, from before other scopes had their own secrets.
-            parsed = parsed with { Auth = value.SequenceEqual("1"u8) ? AccessScope.Node : AccessScopeWords.Of(value) };
+            parsed = parsed with { Auth = AccessScopeWords.Of(value) };
             if (parsed.Auth == AccessScope.Anonymous)
                 return lines.Refuse($"Auth {Wording.Quote(value)} is not a scope; it must be {AccessScopeWords.All}");
         }

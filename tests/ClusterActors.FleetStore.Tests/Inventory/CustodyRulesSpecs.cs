@@ -54,10 +54,10 @@ public class CustodyRulesSpecs
     [Fact]
     public void Workers_that_cannot_keep_a_store_are_passed_over()
     {
-        var (old, full, withoutStores) = (Live("b") with { CanKeep = false }, Live("c", new OriginView("c", OriginState.Waiting)), Live("d") with { Origins = [] });
+        var (full, withoutStores) = (Live("c", new OriginView("c", OriginState.Waiting)), Live("d") with { Origins = [] });
         var crowded = Live("e", [.. Enumerable.Range(0, OriginView.MaxOrigins).Select(number => Serving($"s{number}"))]);
 
-        Assert.Equal("60 s, g: backup keep a", First(Of(old, full, withoutStores, crowded, Live("f").Decommissioned(), Live("g", Serving("z"))).Naming("a", 1, "b")));
+        Assert.Equal("60 s, g: backup keep a", First(Of(full, withoutStores, crowded, Live("f").Decommissioned(), Live("g", Serving("z"))).Naming("a", 1, "d")));
     }
 
     [Fact]
@@ -65,9 +65,9 @@ public class CustodyRulesSpecs
         Assert.Null(First(Of(Live("b"), Live("c", new OriginView("a", OriginState.Restoring))).Naming("a", 1, "b")));
 
     [Fact]
-    public void A_worker_of_any_version_gets_its_store_back_from_the_custodian()
+    public void A_worker_gets_its_store_back_from_the_custodian()
     {
-        Assert.Equal("0 s, a: backup restore", First(Of(Returned with { CanKeep = false }, Live("b", Custody)).Naming("b", 0)));
+        Assert.Equal("0 s, a: backup restore", First(Of(Returned, Live("b", Custody)).Naming("b", 0)));
         Assert.Equal("60 s, a: backup restore", First(Of(Returned, Live("c")).Naming("b", 1, "c")));
     }
 

@@ -82,7 +82,6 @@ public class DataViewsSpecs
 
         Assert.Equal("moving a replica off b", A(Of(primary, leaving, Live("c")).Naming("a", 1, "b")).Move);
         Assert.Equal("Start another worker", A(Of(primary, leaving).Naming("a", 1, "b")).Action);
-        Assert.Equal("Upgrade a", A(Of(primary with { CanKeep = false }, leaving, Live("c")).Naming("a", 1, "b")).Action);
     }
 
     [Fact]

@@ -18,7 +18,6 @@ internal static class Facts
     public static WorkerFacts Live(string node, params OriginView[] stores) => new(node)
     {
         IsLive = true,
-        CanKeep = true,
         Origins = stores.Any(store => store.Origin == node) ? stores : [Serving(node), .. stores],
     };
 

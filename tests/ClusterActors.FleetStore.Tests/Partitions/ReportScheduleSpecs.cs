@@ -10,17 +10,15 @@ public class ReportScheduleSpecs
     private static readonly ReportSchedule Asking = new ReportSchedule(AnsweredAt: Now).Sent(isHandingOver: false);
 
     [Theory]
-    [InlineData(nameof(ReportOutcome.Answered), true, true, 1000)]
-    [InlineData(nameof(ReportOutcome.Answered), true, false, 1000)]
-    [InlineData(nameof(ReportOutcome.Answered), false, true, 1000)]
-    [InlineData(nameof(ReportOutcome.Answered), false, false, 3000)]
-    [InlineData(nameof(ReportOutcome.Unsupported), false, false, 3000)]
-    [InlineData(nameof(ReportOutcome.Unsupported), false, true, 500)]
-    [InlineData(nameof(ReportOutcome.Failed), false, false, 500)]
-    public void Reports_are_rare_while_the_store_is_unused_and_frequent_without_a_leader(string outcome, bool hasStore, bool isStoreUsed, int milliseconds) =>
+    [InlineData(true, true, true, 1000)]
+    [InlineData(true, true, false, 1000)]
+    [InlineData(true, false, true, 1000)]
+    [InlineData(true, false, false, 3000)]
+    [InlineData(false, false, false, 500)]
+    public void Reports_are_rare_while_the_store_is_unused_and_frequent_without_a_leader(bool isAnswered, bool hasStore, bool isStoreUsed, int milliseconds) =>
         Assert.Equal(
             Now + TimeSpan.FromMilliseconds(milliseconds),
-            Asking.Replied().PlanNext(Enum.Parse<ReportOutcome>(outcome), hasStore, isStoreUsed, Rules, Now).DueAt);
+            Asking.Replied().PlanNext(isAnswered, hasStore, isStoreUsed, Rules, Now).DueAt);
 
     [Fact]
     public void A_worker_that_wants_the_store_reports_quickly_until_it_exists()
@@ -56,5 +54,5 @@ public class ReportScheduleSpecs
     }
 
     private static ReportSchedule Answer(ReportSchedule schedule, bool hasStore = true) =>
-        schedule.Replied().PlanNext(ReportOutcome.Answered, hasStore, isStoreUsed: true, Rules, Now);
+        schedule.Replied().PlanNext(isAnswered: true, hasStore, isStoreUsed: true, Rules, Now);
 }

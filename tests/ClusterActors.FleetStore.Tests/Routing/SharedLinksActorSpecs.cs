@@ -31,7 +31,7 @@ public sealed class SharedLinksActorSpecs : ActorKit
         (_gateway, _link, _partitions) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
         StoreLoopDispatcher.Register(Sys);
         _lease = new ReplicaLease(OwnLease, Path.Combine(_files.Root, ReplicaLease.FileName), NoLogger.Instance);
-        _links = Sys.ActorOf(SharedLinksActor.Props("a", _gateway, _lease, new SetClock()));
+        _links = Sys.ActorOf(SharedLinksActor.Props("a", _gateway, _lease));
         _links.Tell(new SharedLinksActor.Begin(_partitions, ActorRefs.Nobody));
     }
 
@@ -39,7 +39,7 @@ public sealed class SharedLinksActorSpecs : ActorKit
     public async Task Streams_in_both_directions_share_one_link_and_end_with_it()
     {
         var (first, second, replica) = (Dial("fleet/0"), Dial("fleet/1"), CreateTestProbe());
-        await OpenLinkAsync(isShared: true);
+        await OpenLinkAsync();
         await ExpectAsync(1, new BackupMessage.OpenChannel("fleet/0", StreamUse.Copy));
         await ExpectAsync(3, new BackupMessage.OpenChannel("fleet/1", StreamUse.Copy));
         Receive(3, new BackupMessage.ChannelOpened());
@@ -63,24 +63,12 @@ public sealed class SharedLinksActorSpecs : ActorKit
     public async Task A_channel_closes_when_its_owner_stops()
     {
         var owner = Dial("fleet/0");
-        await OpenLinkAsync(isShared: true);
+        await OpenLinkAsync();
         await _link.ExpectMsgAsync<PeerLinkCommands.Send>();
 
         Sys.Stop(owner);
 
         await _link.ExpectMsgAsync<PeerLinkCommands.Send>(send => send is { Channel: 1, Message: BackupMessage.CloseChannel });
-    }
-
-    [Fact]
-    public async Task A_worker_without_shared_links_gets_a_link_per_stream()
-    {
-        var owner = Dial("fleet/0");
-
-        await OpenLinkAsync(isShared: false);
-
-        await _link.ExpectMsgAsync<PeerLinkCommands.Close>();
-        await _gateway.ExpectMsgAsync<PeerLinkCommands.Dial>(dial => dial is { Origin: "fleet/0", IsShared: false });
-        Assert.Equal(owner.Ref, _gateway.LastSender);
     }
 
     [Fact]
@@ -111,7 +99,7 @@ public sealed class SharedLinksActorSpecs : ActorKit
         _lease.Note("b", TimeSpan.FromSeconds(earlier));
         Dial("fleet/0");
 
-        await OpenLinkAsync(isShared: true, TimeSpan.FromSeconds(named));
+        await OpenLinkAsync(TimeSpan.FromSeconds(named));
         await _link.ExpectMsgAsync<PeerLinkCommands.Send>();
 
         Assert.Equal(TimeSpan.FromSeconds(named), _lease.Grant(TimeSpan.Zero));
@@ -123,7 +111,7 @@ public sealed class SharedLinksActorSpecs : ActorKit
     public async Task A_channel_number_that_is_not_the_peers_to_choose_closes_the_link(long number)
     {
         Dial("fleet/0");
-        await OpenLinkAsync(isShared: true);
+        await OpenLinkAsync();
         await _link.ExpectMsgAsync<PeerLinkCommands.Send>();
 
         Receive(number, new BackupMessage.OpenChannel("fleet/1", StreamUse.Copy));
@@ -144,10 +132,10 @@ public sealed class SharedLinksActorSpecs : ActorKit
         return owner;
     }
 
-    private async Task OpenLinkAsync(bool isShared, TimeSpan? lease = null)
+    private async Task OpenLinkAsync(TimeSpan? lease = null)
     {
         await _gateway.ExpectMsgAsync<PeerLinkCommands.Dial>(dial => dial.IsShared);
-        _links.Tell(new PeerLinkEvents.Opened(_link, "b") { IsDialed = true, Address = Address, IsShared = isShared, Lease = lease });
+        _links.Tell(new PeerLinkEvents.Opened(_link, "b") { IsDialed = true, Address = Address, IsShared = true, Lease = lease });
     }
 
     private void Receive(long channel, BackupMessage message) => _links.Tell(new PeerLinkEvents.Came(_link, message, 1) { Channel = channel });

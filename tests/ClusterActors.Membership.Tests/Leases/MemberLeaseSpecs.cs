@@ -36,16 +36,7 @@ public class MemberLeaseSpecs
         {
             var (bytes, manifest) = (serializer.ToBinary(message), serializer.Manifest(message));
             Assert.Equal(message, serializer.FromBinary([.. bytes, 1, 2], manifest));
-            Assert.Throws<SerializationException>(() => serializer.FromBinary(bytes[..(message is LeaseReply ? 28 : 19)], manifest));
+            Assert.Throws<SerializationException>(() => serializer.FromBinary(bytes[..(message is LeaseReply ? 36 : 19)], manifest));
         });
-    }
-
-    [Fact]
-    public void A_reply_of_version_0_8_names_no_epoch()
-    {
-        var serializer = new LeaseSerializer(null!);
-        var grant = new LeaseReply(9, TimeSpan.FromTicks(1), LeaseReplyKind.Granted, TimeSpan.FromSeconds(5), 0);
-
-        Assert.Equal(grant, serializer.FromBinary(serializer.ToBinary(grant with { Epoch = 7 })[..29], serializer.Manifest(grant)));
     }
 }

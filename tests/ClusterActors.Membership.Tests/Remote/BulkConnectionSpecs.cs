@@ -65,36 +65,19 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
-    public async Task A_member_of_version_0_14_is_refused_after_a_successful_handshake()
+    public async Task A_member_that_is_too_old_is_refused_after_a_successful_handshake()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var options = new FleetIdentity(Secrets.Own).Server;
-        options.ApplicationProtocols = [new SslApplicationProtocol("cluster-actors/2")];
+        options.ApplicationProtocols = [new SslApplicationProtocol("cluster-actors-bulk/1"), new SslApplicationProtocol("cluster-actors/2")];
 
         TransportOf(Sys).Connect(Self.SelfAddress.WithPort(((IPEndPoint)listener.LocalEndpoint).Port), TestActor);
         using var client = await listener.AcceptTcpClientAsync();
         await using var stream = new SslStream(client.GetStream());
         await stream.AuthenticateAsServerAsync(options);
 
-        Assert.Contains("0.14", (await ExpectMsgAsync<BulkEvent.Refused>(Eventually.Limit)).Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_member_of_version_0_15_keeps_its_connection_without_confirmations()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        var (connection, stream) = await ConnectToSilentPeerAsync(listener, "cluster-actors-bulk/1");
-        await using var peer = stream;
-
-        for (var tick = 0; tick < 2 * Confirmations.IdleTicks; tick++)
-            TransportOf(Sys).Tick();
-        connection.Send([1]);
-        connection.Close();
-
-        using var received = new MemoryStream();
-        await peer.CopyToAsync(received).WaitAsync(Eventually.Limit);
-        Assert.Equal([1, 0, 0, 0, 1], received.ToArray()[^5..]);
+        Assert.Contains("too old", (await ExpectMsgAsync<BulkEvent.Refused>(Eventually.Limit)).Reason, StringComparison.Ordinal);
     }
 
     [Fact]

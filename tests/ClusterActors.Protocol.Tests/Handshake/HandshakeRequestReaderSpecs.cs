@@ -59,7 +59,6 @@ public class HandshakeRequestReaderSpecs
         [InlineData("node", AccessScope.Node)]
         [InlineData("operator", AccessScope.Operator)]
         [InlineData("viewer", AccessScope.Viewer)]
-        [InlineData("1", AccessScope.Node)] // the older form
         public void The_access_scope_is_read_from_the_Auth_header(string word, AccessScope scope) =>
             Assert.Equal(scope, ReadDone($"CshBBrain\r\nHost:h\r\nAuth:{word}\r\nKey:{HandshakeVectors.Key}\r\nProtocol:Clusters\r\n").Auth);
 

@@ -91,15 +91,6 @@ public sealed class DepartureActorSpecs : IAsyncLifetime, IDisposable
         await EndsWithAsync("[WARNING]", "no other worker can take a copy");
     }
 
-    [Fact]
-    public async Task An_older_leader_does_not_delay_the_shutdown()
-    {
-        HandOver(Eventually.Limit);
-        await ReplyAsync(Reply.Failed(FailureCode.UnknownAction, "action 79 is not known here"));
-
-        await EndsWithAsync("[WARNING]", "older version");
-    }
-
     private IActorRef Start() => _system.ActorOf(DepartureActor.Props(new DepartureOptions("b", _files.Root, _gateway.Ref, _worker.Ref, _backup.Ref, _partitions.Ref)));
 
     private IActorRef HandOver(TimeSpan limit)

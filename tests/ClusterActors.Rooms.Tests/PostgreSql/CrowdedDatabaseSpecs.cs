@@ -83,7 +83,7 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
     }
 
     [Fact]
-    public async Task The_clock_has_the_last_version_while_an_instance_of_version_0_8_watches()
+    public async Task The_clock_has_the_last_version_while_watched_until_is_far_ahead()
     {
         await using var node = await DatabaseNode.StartAsync(_schema);
         await IncidentDatabase.WorksAsync(node, 1);
@@ -92,7 +92,6 @@ public sealed class CrowdedDatabaseSpecs(IncidentDatabase database) : IClassFixt
 
         await ExecuteAsync(_schema, "UPDATE clusteractors_store_clock SET watched_until = now() + interval '1 hour'");
 
-        await HoldsAsync(_schema, IsCurrent);
         await node.Store.PutAsync("after", "1");
         Assert.Equal(true, await ExecuteAsync(_schema, $"SELECT {IsCurrent}"));
     }

@@ -70,18 +70,6 @@ public sealed class SchemaMigrationSpecs(IncidentDatabase database) : IClassFixt
         Assert.Equal("revision 100", await ExecuteAsync(_schema, Revision));
     }
 
-    [Fact]
-    public async Task The_script_of_version_0_9_takes_the_schema_back_and_an_instance_migrates_it_again()
-    {
-        await ExecuteAsync(_schema, $"{PostgreSqlServices.SchemaSql}; {Create("a")}");
-
-        await ExecuteAsync(_schema, ScriptOf("0.9"));
-        Assert.Equal("conflict", await ExecuteAsync(_schema, Create("a")));
-        await OpenAsync();
-
-        Assert.Equal("revision 3", await ExecuteAsync(_schema, Revision));
-    }
-
     [Theory]
     [InlineData("0.8")]
     [InlineData("0.9")]

@@ -67,10 +67,6 @@ internal sealed record DatabaseState(ListedNode Self, FleetLeases Leases)
                 + "if that is on another machine, both need security.secretFile, and a host that is no loopback address"
             : null;
 
-    /// <summary>Returns the other nodes that are in contact with this one. Before version 0.9, only managers got a status every second.</summary>
-    public ImmutableArray<KnownServer> InContact(IEnumerable<KnownServer> linked, TimeSpan lease, TimeSpan now) =>
-        [.. linked.Where(peer => !Self.IsManager || now - peer.At < lease)];
-
     /// <summary>Returns the epoch of the lease, and a moment at which its holder was late and had no successor; null if none is known (M4).</summary>
     public (long Epoch, TimeSpan At)? LateLeader(LeadershipSettings settings) =>
         View?.Lease is { } lease && lease.Duration == settings.Lease && Standing.Candidate is null && AskedAt - UnchangedSince >= settings.ProvenLateAfter

@@ -207,7 +207,7 @@ internal class LeaseElection : ILeaderElection
         var (database, lease) = (step.State.Database!, step.State.Settings.Lease);
         if (database.Pending is not { } sent)
             return step;
-        var peers = database.InContact(replied.Linked, lease, now);
+        ImmutableArray<KnownServer> peers = [.. replied.Linked.Where(peer => now - peer.At < lease)];
         var standing = database.Standing.Locate(replied.View.Identity, peers, lease, now);
         step = step.With(step.State with { Database = database with { Standing = standing, Leases = database.Leases.Observe(lease, replied.Linked, now) } });
         return standing.Objection is { } objection ? HandleFailure(step, objection, now) : GiveWay(HandleView(step, replied.View, sent, peers, now), now);

@@ -72,7 +72,7 @@ internal sealed record LinkChoice
         // One renewal proves nothing: the leader may have died since, or have won just now.
         var isCutOff = isRenewed && leader is not null && LastRenewal == (leader, heardAt) && !(now - heardAt < settings.Validity);
         var leads = (view.Lease?.Holder?.Node ?? view.Lease?.Successor) == database.Self.Run.Node;
-        var needsAll = leads || isCutOff || database.Standing.Candidate is not null || IsMixed(database, peers);
+        var needsAll = leads || isCutOff || database.Standing.Candidate is not null || database.Leases.Shortest != database.Leases.Longest;
         return this with
         {
             // A copy of the database may list none of the nodes that can object to it (D8).
@@ -84,8 +84,4 @@ internal sealed record LinkChoice
             AllNeededAt = needsAll ? now : now - AllNeededAt < settings.Lease * LeasesUntilReleased ? AllNeededAt : null,
         };
     }
-
-    /// <summary>Whether the nodes have different leases (D10), or one is older than version 0.10 and expects the reports of all.</summary>
-    private static bool IsMixed(DatabaseState database, ImmutableArray<KnownServer> peers) =>
-        database.Leases.Shortest != database.Leases.Longest || peers.Any(peer => peer.Status.Lease is null);
 }

@@ -166,21 +166,6 @@ public static class LinkChoiceSpecs
         Assert.All(fleet.Running, node => Assert.Equal(8, node.Dialed.Count));
     }
 
-    [Theory]
-    [InlineData(5, 4)]
-    [InlineData(null, 7)]
-    public static void A_node_dials_all_while_a_peer_is_too_old_to_name_its_lease(int? seconds, int links)
-    {
-        var (fleet, nodes) = Settled(8);
-        var database = nodes[7].State.Database!;
-        var now = nodes[7].Clock(fleet.Now);
-        var status = OwnStatus.Of(nodes[0].State, "leader", role: 3, now) with { Lease = seconds is { } named ? TimeSpan.FromSeconds(named) : null };
-
-        var choice = database.Links.Observe(database, [new KnownServer(status, now, IsLinked: true)], nodes[7].State.Settings, now);
-
-        Assert.Equal(links, choice.Wanted([]).Count);
-    }
-
     [Fact]
     public static void A_node_that_is_led_to_a_copy_dials_the_nodes_of_the_previous_list()
     {
