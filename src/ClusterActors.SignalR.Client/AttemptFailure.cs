@@ -38,22 +38,18 @@ internal abstract partial record AttemptFailure
         if (message.StartsWith("The server closed the connection with the following error: ", StringComparison.Ordinal))
             return new NoOutcome();
 
-        // A room's refusal has no prefix in version 0.10, but it always has the parentheses.
-        var parts = RefusalParts().Match(text).Groups;
         var isNotInvoked = NotInvoked().IsMatch(message);
-        if (!prefix.Success && !parts["ending"].Success && !isNotInvoked)
+        if (!prefix.Success && !isNotInvoked)
             return new Fault();
+        var parts = RefusalParts().Match(text).Groups;
         var code = parts["code"].Success ? parts["code"].Value : null;
         return new Refusal(parts["reason"].Value, code) { HasProof = hasProof || isNotInvoked };
     }
 
-    // The claim of version 0.11 about all attempts is no proof, because a handler can block on a call.
-    [GeneratedRegex(
-        "^An (?:error occurred invoking the command(?:, and no attempt has changed anything)?"
-        + @"|unexpected error occurred invoking '[^']*' on the server)\. HubException: ")]
+    [GeneratedRegex(@"^An (?:error occurred invoking the command|unexpected error occurred invoking '[^']*' on the server)\. HubException: ")]
     private static partial Regex RefusalPrefix();
 
-    [GeneratedRegex(@"^(?<reason>.*?)(?<ending> \((?<code>[A-Za-z0-9._-]{1,64})?(?:; may have happened)?\))?\z", RegexOptions.Singleline)]
+    [GeneratedRegex(@"^(?<reason>.*?)(?: \((?<code>[A-Za-z0-9._-]{1,64})?(?:; may have happened)?\))?\z", RegexOptions.Singleline)]
     private static partial Regex RefusalParts();
 
     // The words of SignalR for an exception that the hub has not meant for its client, for a result that does not fit its type, and for a

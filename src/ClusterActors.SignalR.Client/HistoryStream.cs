@@ -126,8 +126,8 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         if (Options.OnTrimmed is not null && first <= _after)
             _historyId = null;
 
-        // A busy history soon trims that entry too, so the server chooses the oldest one. Only version 0.9 refuses that.
-        _after = _after == 0 ? first - 1 : 0;
+        // A busy history soon trims that entry too, so the server chooses the oldest one.
+        _after = 0;
         _edits = new();
         return Options.OnTrimmed is { } onTrimmed ? () => onTrimmed(first) : () => Options.OnError(failure);
     }

@@ -128,7 +128,7 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
 
             if (failure is not null && Recover(failure) is { } callback)
             {
-                // An older server trims again while the reader waits, so only a series of refusals is delayed.
+                // A busy history is trimmed again while the reader waits, so only a series of refusals is delayed.
                 Enqueue(callback);
                 await Task.Delay(failures++ < 3 ? TimeSpan.Zero : RetryForever.DelayAfter(0), stop).ConfigureAwait(false);
             }

@@ -19,10 +19,8 @@ internal static class StreamItems
     /// <summary>Returns the JSON of an array or object that Newtonsoft.Json has parsed; null for any other item.</summary>
     public static JsonElement? JsonOfToken(object? item) => item is IEnumerable && item.ToString() is ['[' or '{', ..] text ? JsonElement.Parse(text) : null;
 
-    // A server of version 0.9 with Newtonsoft.Json writes the name in lower case.
     private static JsonElement? TextIn(JsonElement item) =>
-        item.ValueKind == JsonValueKind.Object && (item.TryGetProperty("Json", out var text) || item.TryGetProperty("json", out text))
-        && text.ValueKind == JsonValueKind.String
+        item.ValueKind == JsonValueKind.Object && item.TryGetProperty("Json", out var text) && text.ValueKind == JsonValueKind.String
             ? JsonElement.Parse(text.GetString()!)
             : null;
 }
