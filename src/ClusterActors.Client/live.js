@@ -926,6 +926,7 @@ globalThis.ClusterActors = (() => {
         this.#remove(entry);
       } catch (error) {
         if (entry.isOrdered && isUnknownMethod(error)) return this.#fallBack(entry);
+        entry.phase = "delaying";
         entry.lastError = error;
         entry.isSuspect ||= error instanceof Error && isUnreadable(error);
         const failure = failureOf(error, this.#connection);
@@ -935,7 +936,6 @@ globalThis.ClusterActors = (() => {
 
         // A call behind another one waits for that, and needs no pause of its own.
         if (entry.follows) return this.#repeatNow(entry);
-        entry.phase = "delaying";
         entry.delay = setTimeout(() => {
           entry.phase = "waiting";
           this.#monitor.changed();
@@ -1246,6 +1246,7 @@ globalThis.ClusterActors = (() => {
     #watches = new Set();
     #waits = new Set();
     #hold = {};
+    #hasPlainViews = false;
 
     constructor(connection, type, id) {
       this.#connection = connection;
@@ -1289,7 +1290,7 @@ globalThis.ClusterActors = (() => {
         this.#show(true);
         throw error;
       }
-      this.#state.answered(call, versionOf(reply));
+      this.#state.answered(call, this.#hasPlainViews ? undefined : versionOf(reply));
       await new Promise(resolve => this.#wait(call, runs, resolve));
       return reply.value;
     }
@@ -1300,12 +1301,14 @@ globalThis.ClusterActors = (() => {
       return {
         open: () => {
           [view, hasVersions] = [undefined, !monitor.isOldServer];
+          this.#hasPlainViews = false;
           this.#state.opened();
           this.#restartHold();
           return [hasVersions ? "ClusterActors.WatchVersions" : "ClusterActors.Watch", ...this.#args, ...hasVersions ? [true] : []];
         },
         receive: item => {
           view = applyPatch(view, item?.patch ?? item);
+          this.#hasPlainViews = Array.isArray(item);
           this.#error = undefined;
           this.#state.received(view, versionOf(item));
           this.#show();

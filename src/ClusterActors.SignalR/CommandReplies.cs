@@ -19,6 +19,9 @@ internal static partial class CommandReplies
     /// <summary>The client repeats its command after this, until its timeout. It gives up sooner after an unexpected exception.</summary>
     public const string NoResult = "The room has given no result. (outcome-unknown)";
 
+    /// <summary>The same, for an attempt that has not run.</summary>
+    public const string NotRun = PrefixWithProof + NoResult;
+
     private const string Prefix = "An error occurred invoking the command. HubException: ";
     private const string Proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server.";
     private const string PrefixWithProof = $"{Proof} HubException: ";

@@ -1,5 +1,6 @@
 using ClusterActors.Rooms.Classes;
 using ClusterActors.SignalR.Connections;
+using ClusterActors.SignalR.RoomHubs;
 using ClusterActors.SignalR.Telemetry;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
@@ -34,7 +35,11 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         options.AddFilter(new ConnectionCheck(hasRooms));
         options.AddFilter(new ConnectFailures());
         if (hasRooms)
+        {
+            options.AddFilter(new OrderedCalls());
             options.AddFilter(new RoomRefusals());
+        }
+
         options.AddFilter(new HubMeasurement());
     }
 }

@@ -38,6 +38,12 @@ internal sealed class RoomRefusals : IHubFilter
         _ => null,
     };
 
+    /// <summary>Returns the result that makes a client repeat a command, which has not run.</summary>
+    public static object NotRun() => RoomProtocol.IsInUse ? new Refusal(CommandReplies.NotRun) : throw new HubException(CommandReplies.NoResult);
+
+    /// <summary>Whether a result of this filter stands for an error.</summary>
+    public static bool IsRefusal(object? result) => result is Refusal;
+
     /// <summary>Begins to count the calls of a command when it is parsed, because policies and the hub's constructor run before any filter.</summary>
     public static void OnParsed(HubMessage message)
     {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
-/// <summary>The scripts that an application serves. The specs of live.js are in live.specs.js.</summary>
+/// <summary>The scripts that an application serves. The specs of live.js are written in its own language.</summary>
 public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
@@ -39,8 +39,11 @@ public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
         Assert.Equal(HttpStatusCode.NotModified, second.StatusCode);
     }
 
-    [SkippableFact]
-    public async Task The_scripts_pass_their_specs_in_Node()
+    [SkippableTheory]
+    [InlineData("live.specs.js", "Reconnect delays are random")]
+    [InlineData("room-client.specs.js", "A call resolves when")]
+    [InlineData("room-state.specs.js", "In each order")]
+    public async Task The_scripts_pass_their_specs_in_Node(string specs, string oneOfThem)
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         using var files = new TemporaryFiles();
@@ -48,9 +51,9 @@ public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
         foreach (var script in scripts)
             files.Write(script, await _http.GetStringAsync(new Uri(script, UriKind.Relative)));
 
-        var (exitCode, output) = await Tools.RunNodeAsync(files.Root, [Path.Combine(AppContext.BaseDirectory, "live.specs.js"), .. scripts]);
+        var (exitCode, output) = await Tools.RunNodeAsync(files.Root, [Path.Combine(AppContext.BaseDirectory, specs), .. scripts]);
 
         Assert.True(exitCode == 0, output);
-        Assert.Contains("Reconnect delays are random", output, StringComparison.Ordinal);
+        Assert.Contains(oneOfThem, output, StringComparison.Ordinal);
     }
 }

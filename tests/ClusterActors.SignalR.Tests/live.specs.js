@@ -1,81 +1,10 @@
 // live.js with Microsoft's HubConnection on a scripted transport. LiveScriptSpecs runs this file.
 // usage: node live.specs.js SIGNALR_JS LIVE_JS
 const assert = require("node:assert/strict");
-const { resolve } = require("node:path");
-const { beforeEach, test } = require("node:test");
+const { test } = require("node:test");
+const { clock, createServer, snapshot, until } = require("./scripted-hub.js");
 
-globalThis.self = globalThis;
-const { HubConnection, JsonHubProtocol, NullLogger } = require(resolve(process.argv[2]));
-require(resolve(process.argv[3]));
 const { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
-
-const [invocation, streamItem, completion, streamInvocation, cancelInvocation] = [1, 2, 3, 4, 5];
-const snapshot = value => [{ op: "replace", path: "", value }];
-
-beforeEach(context => console.log(`running: ${context.name}`));
-
-// Retries do not wait.
-Math.random = () => 0;
-
-// Callbacks take no time, also on a busy machine, unless a test moves this clock.
-let now = 0;
-performance.now = () => now;
-
-async function until(condition) {
-  while (!condition()) await new Promise(resolve => setTimeout(resolve, 1));
-}
-
-/** Returns a connection whose server the test plays. Its first attempts to start fail with `refusals`. Each connection has another user. */
-function createServer(context, ...refusals) {
-  const sent = [];
-  const transport = {
-    features: { inherentKeepAlive: true },
-    start: async () => { if (refusals.length > 0) throw new Error(refusals.shift()); },
-    stop: async error => transport.onclose(error),
-    async send(text) {
-      const message = JSON.parse(text.slice(0, -1));
-      if (message.protocol) receive({}, ...withHandshake.splice(0, 1));
-      else if (message.target === "ClusterActors.User") queueMicrotask(() => nameUser(message));
-      else sent.push(message);
-    },
-  };
-  const users = { count: 0, hasNoTags: false };
-  const nameUser = ({ target, invocationId }) => receive(users.hasNoTags
-    ? { type: completion, invocationId, error: `Failed to invoke '${target}' due to an error on the server.` }
-    : { type: streamItem, invocationId, item: `tag${++users.count}` });
-  const withHandshake = [];
-  const receive = (...messages) => transport.onreceive(messages.map(message => `${JSON.stringify(message)}\x1e`).join(""));
-  const connection = HubConnection.create(transport, NullLogger.instance, new JsonHubProtocol(), retryForever);
-  context.after(() => connection.stop());
-  const streams = () => sent.filter(message => message.type === streamInvocation);
-  let accepted = 0;
-  return {
-    connection,
-    streams,
-    refusals,
-    users,
-    close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
-    closeWithHandshake: (error, allowReconnect) => withHandshake.push({ type: 7, error, allowReconnect }),
-    lose: () => transport.onclose(new Error("The connection was reset.")),
-    transport,
-    calls: () => sent.filter(message => message.type === invocation),
-    async call(index) {
-      await until(() => this.calls().length > index);
-      const { invocationId, arguments: args } = this.calls()[index];
-      return { args, reply: result => receive({ type: completion, invocationId, result }), fail: error => receive({ type: completion, invocationId, error }) };
-    },
-    async accept() {
-      await until(() => streams().length > accepted);
-      const { invocationId, arguments: args } = streams()[accepted++];
-      return {
-        args,
-        send: (...items) => items.forEach(item => receive({ type: streamItem, invocationId, item })),
-        end: error => receive({ type: completion, invocationId, error }),
-        cancelled: () => until(() => sent.some(message => message.type === cancelInvocation && message.invocationId === invocationId)),
-      };
-    },
-  };
-}
 
 /** Calls watch or follow before the connection starts, and records what it reports. */
 async function begin(context, read, { callback, ...options } = {}) {
@@ -275,12 +204,12 @@ test("The stream of a slow follower is closed until it has caught up, but not fo
 });
 
 test("A slow watcher skips to the newest view", async context => {
-  for (const callback of [() => { now += 20; }, async () => {}]) {
+  for (const callback of [() => { clock.now += 20; }, async () => {}]) {
     const { stream, values } = await begin(context, watch, { callback });
     stream.send(...[1, 2, 3, 4].map(snapshot));
     await until(() => values.at(-1) === 4);
     assert.deepEqual(values, [1, 4]);
-    now += 1000;
+    clock.now += 1000;
     await new Promise(resolve => setTimeout(resolve, 50));
   }
 });

@@ -50,13 +50,14 @@ public interface IRoomView<out TView>
 public sealed class RoomChange
 {
     private readonly byte[] _utf8;
+    private readonly RoomVersion? _version;
 
     /// <summary>Creates a change from its operations.</summary>
     /// <param name="json">A JSON array.</param>
     /// <exception cref="JsonException">The text is not JSON.</exception>
     public RoomChange(string json) => _utf8 = Encoding.UTF8.GetBytes(JsonElement.Parse(json, RawJson.Deep).GetRawText());
 
-    private RoomChange(byte[] utf8) => _utf8 = utf8;
+    private RoomChange(byte[] utf8, RoomVersion? version) => (_utf8, _version) = (utf8, version);
 
     /// <summary>The operations, as a JSON array. Characters such as <c>&lt;</c> are escaped, so a text cannot end a script of a page.</summary>
     [DataMember]
@@ -67,17 +68,29 @@ public sealed class RoomChange
     /// <summary>Returns <see cref="Json"/>.</summary>
     public override string ToString() => Json;
 
-    internal static RoomChange Of(byte[] utf8) => new(utf8);
+    internal static RoomChange Of(byte[] utf8) => new(utf8, version: null);
+
+    /// <summary>Returns a change that is serialized as an object, with the version of its view and with the operations in <c>patch</c>.</summary>
+    internal RoomChange With(RoomVersion? version) => version is null ? this : new(_utf8, version);
 
     private sealed class Converter : JsonConverter<RoomChange>
     {
-        public override RoomChange Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => new(RawJson.Read(ref reader));
+        public override RoomChange Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => Of(RawJson.Read(ref reader));
 
         public override void Write(Utf8JsonWriter writer, RoomChange value, JsonSerializerOptions options)
         {
+            if (value._version is { } version)
+            {
+                writer.WriteStartObject();
+                version.WriteTo(writer);
+                writer.WritePropertyName("patch"u8);
+            }
+
             // A raw value bypasses the writer's encoder, on which the application may rely to put JSON into a page.
             var isForPage = writer.Options.Encoder?.WillEncode('<') ?? true;
             writer.WriteRawValue(isForPage ? JsonText.EscapeMarkup(value._utf8).Span : value._utf8, skipInputValidation: true);
+            if (value._version is not null)
+                writer.WriteEndObject();
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Calls;
 
@@ -24,6 +25,12 @@ internal sealed class CommandScope
     /// <summary>Whether the command has ended with the failure of a call that has changed nothing.</summary>
     public bool HasFailedWithoutEffect { get; set; }
 
+    /// <summary>Whether the next call with the command's key asks its room for a version.</summary>
+    public bool WantsVersion { get; set; }
+
+    /// <summary>The room of that call, and the version of its reply.</summary>
+    public (RoomKey Room, RoomVersion Version)? Saved { get; private set; }
+
     /// <summary>Begins a scope for the rest of the calling asynchronous method.</summary>
     public static CommandScope Enter(string? invocationId = null) => Ambient.Value = new CommandScope { InvocationId = invocationId };
 
@@ -45,6 +52,8 @@ internal sealed class CommandScope
         Interlocked.Increment(ref _mayHaveEffects);
         return this;
     }
+
+    public void NoteVersion(RoomKey room, RoomVersion version) => (Saved, WantsVersion) = ((room, version), false);
 
     /// <summary>Notes that one of the calls has ended, and has certainly changed nothing.</summary>
     public void NoteNoEffect() => Interlocked.Decrement(ref _mayHaveEffects);

@@ -84,6 +84,7 @@ internal abstract class PendingCall : IRoomReplyTarget
             Callers = call.Callers,
             Trace = call.Trace,
             IsResend = call.IsResend,
+            WantsVersion = call is { Command.WantsVersion: true, Body.Envelope.Key.Session: not null },
             ReplyTo = this,
         };
         _cancellation = cancellation.UnsafeRegister(static (pending, token) => ((PendingCall)pending!).Cancel(token), this);
@@ -257,6 +258,8 @@ internal abstract class PendingCall : IRoomReplyTarget
         Owner.Release(this);
         _cancellation.Unregister();
         _effects.Report(reply, _state.MayHaveHappened);
+        if (reply?.Version is { } version)
+            _effects.Command?.NoteVersion(Room, version);
     }
 
     private void Throw(RoomException failure)

@@ -83,7 +83,7 @@ internal sealed class RoomDispatcher : IDisposable
     public RoomOutbox Outbox { get; }
 
     /// <summary>The watchers, which are created on first use.</summary>
-    public RoomWatchers Watchers => _watchers ??= new RoomWatchers(Loaded.Type, _mailbox.Recent, Context.Clock);
+    public RoomWatchers Watchers => _watchers ??= Outbox.Watchers = new RoomWatchers(Loaded.Type, _mailbox.Recent, Context.Clock, Outbox.Version);
 
     /// <summary>Whether a turn is running, or an alarm or a timer waits for its turn.</summary>
     public bool IsBusy => _turns.Current is not null || _due.IsDue;

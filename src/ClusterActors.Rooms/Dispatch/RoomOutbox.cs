@@ -5,6 +5,7 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Turns;
+using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Dispatch;
 
@@ -34,6 +35,12 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
     /// <summary>Completes when the changes of all completed turns are durable.</summary>
     public Task Durable => (_open ?? Writing)?.Durable ?? Task.CompletedTask;
 
+    /// <summary>The version of the last reply that has one. It is created on first use.</summary>
+    public RoomVersion Version { get => field ??= RoomVersion.NewEpoch(); private set; }
+
+    /// <summary>Learns of each reply with a version.</summary>
+    public RoomWatchers? Watchers { get; set; }
+
     private RoomBatch Open => _open ??= new();
 
     /// <summary>Makes the next batch write the record.</summary>
@@ -46,6 +53,8 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
             (Open.Traces ??= []).Add(activity.Context);
         if (turn.Publications is { } publications)
             Open.Add(publications);
+        if (turn is { Request.WantsVersion: true, MayChangeViews: true })
+            Version = Version with { Count = Version.Count + 1 };
         var hasActed = turn.Publications is not null || turn.Request?.Nested is not null;
         if (turn.Request is { } request)
             Answer(request, hasActed ? turn.Reply! with { HasActed = true } : turn.Reply!, changesRecord, turn.Started);
@@ -76,6 +85,12 @@ internal sealed class RoomOutbox(RoomContext context, LoadedRoom room, RoomCommi
     /// <summary>Sends a reply once the earlier changes are durable (R7).</summary>
     public void Hold(HeldReply reply)
     {
+        if (reply is { Request.WantsVersion: true, Reply.Status: RoomStatus.Done })
+        {
+            Watchers?.NoteReply(reply.Request.Id.Caller, Version);
+            reply = reply with { Reply = reply.Reply with { Version = reply.Started == 0 ? Version with { IsStored = true } : Version } };
+        }
+
         if (IsEmpty)
             Release(reply);
         else

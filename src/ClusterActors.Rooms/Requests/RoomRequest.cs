@@ -31,6 +31,9 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.16 sends and reads it.</summary>
     public bool CanRestart { get; init; }
 
+    /// <summary>Whether the caller needs the <see cref="RoomReply.Version"/>. Version 0.16 ignores it.</summary>
+    public bool WantsVersion { get; init; }
+
     /// <summary>The rooms that wait for this call, outermost first.</summary>
     public RoomKey[] Callers { get; init; } = [];
 
@@ -101,6 +104,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 
     /// <summary>Whether the call has published or called another room, so that it must not start anew. It is not serialized.</summary>
     public bool HasActed { get; init; }
+
+    /// <summary>The version from which the room's views have the call's save, if the caller has asked for it.</summary>
+    public RoomVersion? Version { get; init; }
 
     /// <summary>For a reply to a <see cref="WatchPoll"/>, whether it is still needed. It is not serialized.</summary>
     public FeedInterest? Interest { get; init; }

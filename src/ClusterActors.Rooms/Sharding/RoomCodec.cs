@@ -118,10 +118,13 @@ internal static class RoomCodec
     private const byte IsResend = 1;
     private const byte WantsReply = 2;
     private const byte CanRestart = 4;
+    private const byte WantsVersion = 8;
 
     // The flags of a reply, which follow the byte that tells of its effects. The flag 2 is not used.
     private const byte IsDenial = 1;
     private const byte HasOnlyRead = 4;
+    private const byte HasVersion = 8;
+    private const byte IsStored = 16;
 
     // The upper half of the flags has the hops of the trace.
     private const int HopsShift = 4;
@@ -140,7 +143,8 @@ internal static class RoomCodec
             size += SizeOf(caller);
         var item = new Writer(output.GetSpan(size));
         item.Byte((byte)body.Kind);
-        var flags = (request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0) | (request.CanRestart ? CanRestart : 0);
+        var flags = (request.IsResend ? IsResend : 0) | (wantsReply ? WantsReply : 0) | (request.CanRestart ? CanRestart : 0)
+            | (request.WantsVersion ? WantsVersion : 0);
         item.Byte((byte)(flags | ((request.Trace?.Hops ?? 0) << HopsShift)));
         item.Key(request.Room);
         item.Text(body.Call);
@@ -175,11 +179,18 @@ internal static class RoomCodec
         item.Byte(reply.IsRecorded ? (byte)1 : (byte)0);
         item.Text(reply.Error);
         item.Text(reply.ErrorType);
-        var flags = (byte)((reply.IsDenial ? IsDenial : 0) | (reply.HasOnlyRead ? HasOnlyRead : 0));
+        var flags = (byte)((reply.IsDenial ? IsDenial : 0) | (reply.HasOnlyRead ? HasOnlyRead : 0)
+            | (reply.Version is null ? 0 : HasVersion) | (reply.Version is { IsStored: true } ? IsStored : 0));
         if (reply.MayHaveEffects || flags != 0)
             item.Byte(reply.MayHaveEffects ? (byte)1 : (byte)0);
         if (flags != 0)
             item.Byte(flags);
+        if (reply.Version is { } version)
+        {
+            item.Int64(version.Epoch);
+            item.Int64(version.Count);
+        }
+
         output.Advance(item.Finish(ReplyTag));
     }
 
@@ -242,6 +253,7 @@ internal static class RoomCodec
         {
             IsResend = (flags & IsResend) != 0,
             CanRestart = (flags & CanRestart) != 0,
+            WantsVersion = (flags & WantsVersion) != 0,
             Trace = trace is null ? null : new TraceOrigin(trace, flags >> HopsShift),
             Callers = callers,
         };
@@ -261,7 +273,11 @@ internal static class RoomCodec
             MayHaveEffects = item.Remaining > 0 && item.Byte() == 1,
         };
         if (item.Remaining > 0 && item.Byte() is var flags)
-            reply = reply with { IsDenial = (flags & IsDenial) != 0, HasOnlyRead = (flags & HasOnlyRead) != 0 };
+        {
+            var version = (flags & HasVersion) == 0 ? null : new RoomVersion(item.Int64(), item.Int64()) { IsStored = (flags & IsStored) != 0 };
+            reply = reply with { IsDenial = (flags & IsDenial) != 0, HasOnlyRead = (flags & HasOnlyRead) != 0, Version = version };
+        }
+
         return new ShardReply(shard, reply);
     }
 

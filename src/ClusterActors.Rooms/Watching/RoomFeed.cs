@@ -5,6 +5,7 @@ using Akka.Event;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
@@ -52,6 +53,11 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     private readonly Dictionary<TopicValue, TopicVersion> _versionsOfReply = new(ReferenceEqualityComparer.Instance);
     private readonly WakeUpPass _pass = new(context.Clock);
     private readonly Requests.Envelope? _envelope = context.Types.Find(room.Type) is { HasRules: true } ? Requests.Envelope.ForRules(Caller.Server) : null;
+
+    // The watchers that wait for the room's latest version: those who need another poll, and those whose poll has the given sequence number.
+    private Freshness? _unasked;
+    private Queue<(long Sequence, Freshness Freshness)>? _asked;
+    private FeedProgress? _progress;
     private CancellationTokenSource _cancel = new();
     private long _id = Random.Shared.NextInt64();
     private long _generation = 1;
@@ -71,12 +77,12 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
 
     private long InFlight => _sequence - _applied;
 
-    private bool HasChanges => _added.Count > 0 || _removed.Count > 0;
+    private bool HasChanges => _added.Count > 0 || _removed.Count > 0 || _unasked is not null;
 
     /// <summary>Whether a failure comes from an outage or a deployment, so that a watch waits.</summary>
     public static bool EndsByItself(RoomException failure) => failure.Error is RoomError.Timeout or RoomError.Overloaded or RoomError.Unknown;
 
-    public WatchedTopic Join(string name, Watcher watcher)
+    public WatchedTopic Join(string name, Watcher watcher, VersionedWatch? versioned)
     {
         if (!_byName.TryGetValue(name, out var topic))
         {
@@ -86,6 +92,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
 
         topic.Add(watcher);
         Count(topic, 1);
+        versioned?.Attach(_progress ??= new FeedProgress(), FreshnessOf(topic));
         return topic;
     }
 
@@ -111,7 +118,11 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
                 TakesParts = true,
                 WaitsForBacklog = true,
                 Credit = Credit,
+                WantsVersion = _unasked is not null,
             };
+            if (_unasked is not null)
+                (_asked ??= new()).Enqueue((_sequence, _unasked));
+            _unasked = null;
             _added.ExceptWith(added);
             _removed.ExceptWith(poll.Removed);
             Send(poll);
@@ -142,6 +153,12 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             Show(topic, version);
         _pass.Start();
     }
+
+    // The room computes a topic that a poll adds. A room of version 0.16 would not reply to the question.
+    private Freshness FreshnessOf(WatchedTopic topic) =>
+        _added.Contains(topic) || (topic.Current is { Value.Version: null } current && current.Generation == _generation)
+            ? new Freshness(_generation).Require(0)
+            : _unasked ??= new Freshness(_generation);
 
     private void Send(WatchPoll poll)
     {
@@ -188,6 +205,12 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
         }
 
         _versionsOfReply.Clear();
+        if (_progress is null || WatchReply.VersionsOf(reply) is not { } versions)
+            return;
+        for (; _asked is { Count: > 0 } && _asked.Peek().Sequence <= _applied + 1; _asked.Dequeue())
+            _asked.Peek().Freshness.Require(versions.Latest);
+        if (_progress.Advance(new FeedProgress.Point(_generation, new RoomVersion(versions.Epoch, versions.Floor))))
+            _pass.Add(_progress);
     }
 
     private TopicVersion NewVersion(TopicValue value) => new(++_lastVersion, value) { Generation = _generation };
@@ -198,6 +221,8 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     {
         topic.Show(version);
         _pass.Add(topic);
+        if (version.Value.Version is null)
+            _asked = null;
         if (version.Value.Error is not null)
             Remove(topic);
     }
@@ -227,6 +252,7 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
         _sequence = 0;
         _applied = 0;
         _isPaused = waits;
+        (_unasked, _asked) = (null, null);
         _replies.Clear();
         _removed.Clear();
         _added.UnionWith(_byName.Values);

@@ -73,20 +73,34 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     }
 
     /// <inheritdoc cref="IRoomRef.WatchAsync"/>
-    public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
-        WatchViewAsync(room, viewer, caller, (_, version) => context.Types.Published.ReadView<TView>(version.Value.Bytes), cancellation);
+    public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    {
+        var (topic, newRight) = TopicOfView(room, viewer, caller);
+        return new RoomStream<TView>(watcher => WatchAsync(room, topic, newRight(), watcher, Read, versioned: null, cancellation));
+
+        TView Read(TopicVersion? seen, TopicVersion version) => context.Types.Published.ReadView<TView>(version.Value.Bytes);
+    }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
-    public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation) =>
-        WatchViewAsync(room, viewer, caller, static (seen, version) => version.ChangeFrom(seen), cancellation);
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    {
+        var (topic, newRight) = TopicOfView(room, viewer, caller);
+        return new RoomStream<RoomChange>(watcher => Read(watcher, versioned: null))
+        {
+            WithVersions = page => new(watcher => Read(watcher, new VersionedWatch(page, room, watcher))),
+        };
+
+        IAsyncEnumerable<RoomChange> Read(Watcher watcher, VersionedWatch? versioned) => WatchAsync<RoomChange>(
+            room, topic, newRight(), watcher, (seen, next) => versioned?.ChangeBetween(seen, next) ?? next.ChangeFrom(seen), versioned, cancellation);
+    }
 
     /// <summary>Gives the newest head of a room's history whenever it differs from the one before.</summary>
     public IAsyncEnumerable<TopicVersion> WatchHeadsAsync(RoomKey room, ReadRight? right, Watcher watcher, CancellationToken cancellation) =>
-        WatchAsync(room, Topics.History, right, watcher, static (_, version) => version, cancellation);
+        WatchAsync(room, Topics.History, right, watcher, static (_, version) => version, versioned: null, cancellation);
 
     /// <summary>Gives an item once a user may read a room that has rules. It throws if that right is denied or lost.</summary>
     public IAsyncEnumerable<TopicVersion> WatchRightAsync(RoomKey room, string? user, CancellationToken cancellation) =>
-        WatchAsync(room, Topics.OfRight(user), right: null, new Watcher(resumesInline: false), static (_, version) => version, cancellation);
+        WatchAsync(room, Topics.OfRight(user), right: null, new Watcher(resumesInline: false), static (_, version) => version, versioned: null, cancellation);
 
     public void Dispose()
     {
@@ -101,15 +115,13 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
             throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
     }
 
-    /// <summary>Watches the view of a viewer, who is the calling user unless another is named.</summary>
-    private RoomStream<T> WatchViewAsync<T>(
-        RoomKey room, string? viewer, Caller caller, Func<TopicVersion?, TopicVersion, T> toItem, CancellationToken cancellation)
+    /// <summary>Returns the topic of a viewer, who is the calling user unless another is named, and creates the right that each reader needs for it.</summary>
+    private (string Topic, Func<ReadRight?> NewRight) TopicOfView(RoomKey room, string? viewer, Caller caller)
     {
         viewer ??= caller.User;
         var mustCheck = context.Types.Find(room.Type)!.MustCheck(caller);
         var isOwn = mustCheck && viewer == caller.User;
-        var topic = isOwn ? Topics.OfOwnView(viewer) : Topics.OfViewer(viewer);
-        return new(watcher => WatchAsync(room, topic, mustCheck && !isOwn ? new ReadRight(caller.User) : null, watcher, toItem, cancellation));
+        return (isOwn ? Topics.OfOwnView(viewer) : Topics.OfViewer(viewer), () => mustCheck && !isOwn ? new ReadRight(caller.User) : null);
     }
 
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>
@@ -118,6 +130,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     /// <param name="right">The right that the watcher needs for it, if any.</param>
     /// <param name="watcher">Waits for the changes.</param>
     /// <param name="toItem">Makes an item of the version before, if any, and the new one.</param>
+    /// <param name="versioned">Decides about the versions, if the items have those.</param>
     /// <param name="cancellation">Ends the watch.</param>
     private async IAsyncEnumerable<T> WatchAsync<T>(
         RoomKey room,
@@ -125,6 +138,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         ReadRight? right,
         Watcher watcher,
         Func<TopicVersion?, TopicVersion, T> toItem,
+        VersionedWatch? versioned,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock, watcher) : null;
@@ -139,7 +153,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         }
 
         // A visitor without the right does not get as far as the topic.
-        using var rightJoined = right is null ? null : await JoinAsync(room, right.Name, watcher, cancellation).ConfigureAwait(false);
+        using var rightJoined = right is null ? null : await JoinAsync(room, right.Name, watcher, versioned: null, cancellation).ConfigureAwait(false);
         right?.Topic = rightJoined!.Topic;
         while (right?.Check() is { Number: 0 })
         {
@@ -147,19 +161,26 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
             await watcher.WaitAsync().ConfigureAwait(false);
         }
 
-        using var joined = await JoinAsync(room, name, watcher, cancellation).ConfigureAwait(false);
+        using var listed = versioned?.Begin();
+        using var joined = await JoinAsync(room, name, watcher, versioned, cancellation).ConfigureAwait(false);
         for (TopicVersion? seen = null; ;)
         {
             ThrowIfEnded(inResponse, cancellation);
-            var version = joined.Topic.Current;
+            var version = versioned?.Look(joined.Topic) ?? joined.Topic.Current;
             var granted = right?.Check();
             if (version.Value.Error is not null)
                 throw version.Value.ToException();
+            if (versioned is { IsFresh: false })
+            {
+                await watcher.WaitAsync().ConfigureAwait(false);
+                continue;
+            }
+
             if (version.Number > 0 && (granted is null || granted.Generation == version.Generation))
             {
                 if (seen is null && admission is { IsLost: true })
                     throw Overloaded(room, admission.Problem);
-                if (!version.Value.IsSameAs(seen?.Value))
+                if (!version.Value.IsSameAs(seen?.Value) || versioned is { HasNews: true })
                     yield return toItem(seen, version);
                 if (seen is null)
                     admission?.Dispose();
@@ -170,12 +191,12 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         }
     }
 
-    private async Task<Membership> JoinAsync(RoomKey room, string name, Watcher watcher, CancellationToken cancellation)
+    private async Task<Membership> JoinAsync(RoomKey room, string name, Watcher watcher, VersionedWatch? versioned, CancellationToken cancellation)
     {
         await context.StartNodeAsync().WaitAsync(cancellation).ConfigureAwait(false);
         var actor = await _actor.Task.WaitAsync(cancellation).ConfigureAwait(false);
         var joined = new TaskCompletionSource<WatchedTopic>(TaskCreationOptions.RunContinuationsAsynchronously);
-        actor.Tell(new RoomFeedsActor.Join(room, name, watcher, joined), ActorRefs.NoSender);
+        actor.Tell(new RoomFeedsActor.Join(room, name, watcher, versioned, joined), ActorRefs.NoSender);
         try
         {
             // The reader's token must not end this wait, because nothing would leave the topic then.

@@ -8,7 +8,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <remarks>Its mailbox has at most one message for each watcher, and for each feed what its credit allows.</remarks>
 internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : UntypedActor
 {
-    public sealed record Join(RoomKey Room, string Topic, Watcher Watcher, TaskCompletionSource<WatchedTopic> Joined)
+    public sealed record Join(RoomKey Room, string Topic, Watcher Watcher, VersionedWatch? Versioned, TaskCompletionSource<WatchedTopic> Joined)
         : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     public sealed record Leave(RoomKey Room, WatchedTopic Topic, Watcher Watcher) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -27,7 +27,7 @@ internal sealed class RoomFeedsActor(RoomContext context, RoomFeeds feeds) : Unt
             case Join join:
                 if (!_byRoom.TryGetValue(join.Room, out var joined))
                     _byRoom[join.Room] = joined = new RoomFeed(context, join.Room, Self);
-                join.Joined.SetResult(joined.Join(join.Topic, join.Watcher));
+                join.Joined.SetResult(joined.Join(join.Topic, join.Watcher, join.Versioned));
                 Continue(joined);
                 break;
             case Leave leave when _byRoom.TryGetValue(leave.Room, out var left):

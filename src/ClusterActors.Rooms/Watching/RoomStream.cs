@@ -13,6 +13,9 @@ internal sealed class RoomStream<T>(Func<Watcher, IAsyncEnumerable<T>> read) : I
 {
     private bool _resumesInline;
 
+    /// <summary>Returns the same stream as a <see cref="VersionedWatch"/> of a page; <see langword="null"/> unless its items are changes.</summary>
+    public Func<VersionedWatches, RoomStream<T>>? WithVersions { get; init; }
+
     public void ResumeInline() => _resumesInline = true;
 
     public IAsyncEnumerator<T> GetAsyncEnumerator(CancellationToken cancellationToken = default) =>

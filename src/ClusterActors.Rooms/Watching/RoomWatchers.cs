@@ -24,8 +24,9 @@ namespace ClusterActors.Rooms.Watching;
 /// <para>
 /// The same turn asks the room's rules about each <see cref="ReadRight"/>. The head of the history needs no turn, so it waits for those answers.
 /// </para>
+/// <para>Each push has <see cref="ReplyVersions"/>. A worker whose call has asked for a version gets a push for it, even if no topic has changed.</para>
 /// </remarks>
-internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock clock)
+internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock clock, RoomVersion version)
 {
     private sealed class Topic(string name)
     {
@@ -64,6 +65,15 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         /// <summary>The <see cref="_clock"/> when a right first had to be sent.</summary>
         public long? GrantedAt { get; set; }
 
+        /// <summary>A <see cref="RoomVersion.Count"/> at which <see cref="Sent"/> was the newest value.</summary>
+        public long SentCount { get; private set; }
+
+        /// <summary>The same for the last value that the feed has in full; <see langword="null"/> if it has none.</summary>
+        public long? ReceivedCount { get; private set; }
+
+        /// <inheritdoc cref="TopicChange.OlderCount"/>
+        public long? OlderCount => ReferenceEquals(Next, topic.Value) ? null : SentCount;
+
         /// <summary>A value that travels in parts is completed first. Otherwise a busy room might never deliver one.</summary>
         public TopicValue Next => Received is { IsIncomplete: true } ? Sent! : topic.Value!;
 
@@ -85,6 +95,14 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             (Sent, Received, SentIn) = (Next, received, reply);
         }
 
+        /// <summary>Notes the count of the value that is in a reply, or that the feed has and is still the newest.</summary>
+        public void NoteCount(long count)
+        {
+            SentCount = count;
+            if (Received is { IsIncomplete: false })
+                ReceivedCount = count;
+        }
+
         /// <summary>Notes that the feed's value, if it has one, is still the newest.</summary>
         public void NoteUnchanged(long clock) => OldestAt = Sent is null ? null : clock;
     }
@@ -98,6 +116,11 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         public long Sequence { get; set; }
 
         public FeedInterest Interest { get; } = new();
+
+        /// <summary>The <see cref="RoomCallId.Caller"/> of its worker.</summary>
+        public long Caller { get; init; }
+
+        public OwedVersions Owed { get; } = new();
 
         public RoomRequest? Held { get; set; }
 
@@ -120,11 +143,13 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     private readonly Dictionary<long, Feed> _feeds = [];
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
     private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
-    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryExtent History)> _unsaved = [];
+    private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryExtent History, long Count)> _unsaved = [];
     private readonly List<Watch> _due = [];
     private readonly List<TopicChange> _changes = [];
     private HistoryLog? _shownHistory;
     private HistoryExtent _checkedHistory;
+    private RoomVersion _latest = version;
+    private long _shownCount;
     private int _rights;
     private long _clock;
     private bool _hasNews;
@@ -147,7 +172,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
     public void Accept(RoomRequest request, WatchPoll poll)
     {
-        var feed = _feeds.GetValueOrDefault(poll.Feed) ?? new Feed();
+        var feed = _feeds.GetValueOrDefault(poll.Feed) ?? new Feed { Caller = request.Id.Caller };
         if (type.View is null && poll.Added.Values.Any(Topics.IsView))
         {
             recent.Refuse(request, RoomStatus.Unknown, $"The room's worker has a version of {type.Class.Name} that has no view.");
@@ -166,6 +191,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         feed.Held = request;
         feed.Credit = poll.Credit;
         feed.NextNumber = 1;
+        feed.Owed.IsAsked |= poll.WantsVersion;
         feed.Due = clock.Now + WatchPoll.MaxHold;
         _hasNews = true;
         foreach (var (number, name) in poll.Added)
@@ -176,6 +202,20 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         feed.Interest.HasEnded = true;
         EndPoll(feed);
         _feeds.Remove(poll.Feed);
+    }
+
+    /// <summary>Notes the version of a reply. The views that are computed from now on have it.</summary>
+    /// <param name="caller">The <see cref="RoomCallId.Caller"/> of the worker that gets the reply.</param>
+    /// <param name="latest">The version.</param>
+    public void NoteReply(long caller, RoomVersion latest)
+    {
+        _latest = latest;
+        _hasNews |= latest.Count <= _shownCount;
+        foreach (var feed in _feeds.Values)
+        {
+            if (feed.Caller == caller)
+                feed.Owed.Add(latest.Count);
+        }
     }
 
     /// <summary>Notes that the room may look different now.</summary>
@@ -209,24 +249,25 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     /// <param name="durable">Completes when those changes are durable.</param>
     public void Hold(Dictionary<string, TopicValue> views, HistoryLog history, Task durable)
     {
-        if (_unsaved is not [.., var (last, earlier, _)] || last != durable)
+        if (_unsaved is not [.., var (last, earlier, _, _)] || last != durable)
         {
-            _unsaved.Add((durable, views, HistoryExtent.Of(history)));
+            _unsaved.Add((durable, views, HistoryExtent.Of(history), _latest.Count));
             return;
         }
 
         foreach (var (name, value) in views)
             earlier[name] = value;
-        _unsaved[^1] = (durable, earlier, HistoryExtent.Of(history));
+        _unsaved[^1] = (durable, earlier, HistoryExtent.Of(history), _latest.Count);
     }
 
     /// <summary>Sends the feeds what has changed.</summary>
     /// <param name="history">The durable history.</param>
     public void Continue(HistoryLog history)
     {
-        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var extent), ..]; _unsaved.RemoveAt(0))
+        for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var extent, var count), ..]; _unsaved.RemoveAt(0))
         {
             _checkedHistory = extent;
+            _shownCount = count;
             foreach (var (name, value) in views)
                 Show(name, value);
         }
@@ -276,7 +317,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             _rights += Topics.IsRight(name) ? 1 : 0;
 
             // The topic may have been watched before, and has missed the turns since then.
-            foreach (var (_, views, _) in _unsaved)
+            foreach (var (_, views, _, _) in _unsaved)
                 views.Remove(name);
         }
 
@@ -316,22 +357,35 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         foreach (var watch in feed.Watches.Values)
         {
             if (watch.IsDue)
+            {
                 _due.Add(watch);
-            else
-                watch.NoteUnchanged(_clock);
+                continue;
+            }
+
+            watch.NoteUnchanged(_clock);
+            watch.NoteCount(_shownCount);
         }
 
-        if (_due.Count == 0)
+        if (_due.Count == 0 && !feed.Owed.IsDue(_shownCount))
             return;
         var hasWithheld = _rights > 0 && WithholdNewRights();
         _due.Sort(static (first, second) => (first.Rank, first.Number).CompareTo((second.Rank, second.Number)));
         foreach (var watch in _due)
-            _changes.Add(new TopicChange(watch.Number, watch.Received, watch.Next));
-        var reply = WatchReply.Write(feed.Sender, feed.NextNumber++, CollectionsMarshal.AsSpan(_changes), out var written);
+            _changes.Add(new TopicChange(watch.Number, watch.Received, watch.Next) { OlderCount = watch.OlderCount });
+        var versions = new ReplyVersions(_latest.Epoch, _latest.Count, _shownCount);
+        var reply = WatchReply.Write(feed.Sender, feed.NextNumber++, CollectionsMarshal.AsSpan(_changes), out var written, versions);
         feed.Replies++;
         for (var index = 0; index < written.Count; index++)
+        {
             _due[index].NoteSent(written[index], feed.Replies, _clock);
+            _due[index].NoteCount(_changes[index].OlderCount ?? _shownCount);
+        }
 
+        var floor = _shownCount;
+        foreach (var watch in _due)
+            floor = Math.Min(floor, watch.ReceivedCount ?? floor);
+        WatchReply.SetFloor(reply, floor);
+        feed.Owed.NoteSent(floor, _latest.Count);
         var isAllSent = !hasWithheld && !_due.Exists(static watch => watch.IsDue);
         _due.Clear();
         _changes.Clear();

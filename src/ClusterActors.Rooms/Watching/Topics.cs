@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Watching;
 
@@ -51,6 +52,9 @@ internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string?
 
     /// <inheritdoc cref="RoomException.IsDenial"/>
     public bool IsDenial { get; init; }
+
+    /// <summary>A version at which the room had this value. Only a feed's values have it, unless the room has version 0.16.</summary>
+    public RoomVersion? Version { get; init; }
 
     public static TopicValue Of(RoomException failure) =>
         new(Encoding.UTF8.GetBytes(failure.Message[..Math.Min(failure.Message.Length, MaxMessageLength)]), failure.Error, failure.Code)

@@ -12,6 +12,7 @@ internal sealed class WakeUpPass(RoomClock clock) : IThreadPoolWorkItem
     private readonly Lock _lock = new();
     private HashSet<WatchedTopic> _changed = [];
     private HashSet<WatchedTopic> _running = [];
+    private FeedProgress? _progress;
     private bool _isQueued;
 
     /// <summary>Adds a topic to the next pass.</summary>
@@ -21,12 +22,19 @@ internal sealed class WakeUpPass(RoomClock clock) : IThreadPoolWorkItem
             _changed.Add(topic);
     }
 
+    /// <summary>Adds the watchers that wait for the feed's next version to the next pass.</summary>
+    public void Add(FeedProgress progress)
+    {
+        lock (_lock)
+            _progress = progress;
+    }
+
     /// <summary>Queues a pass, if one is needed and none is queued or running.</summary>
     public void Start()
     {
         lock (_lock)
         {
-            if (_isQueued || _changed.Count == 0)
+            if (_isQueued || (_changed.Count == 0 && _progress is null))
                 return;
             _isQueued = true;
         }
@@ -36,14 +44,16 @@ internal sealed class WakeUpPass(RoomClock clock) : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute()
     {
+        FeedProgress? progress;
         lock (_lock)
-            (_running, _changed) = (_changed, _running);
+            (_running, _changed, progress, _progress) = (_changed, _running, _progress, null);
         using (_running.Count > 1 ? DiffCache.Begin() : null)
         {
             foreach (var topic in _running)
                 topic.ResumeWatchers();
         }
 
+        progress?.ResumeWatchers();
         _running.Clear();
         lock (_lock)
             _isQueued = false;

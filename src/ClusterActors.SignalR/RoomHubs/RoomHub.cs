@@ -1,14 +1,17 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
+using System.Threading.Channels;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Watching;
 using ClusterActors.SignalR;
 using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.SignalR;
 
@@ -16,14 +19,35 @@ namespace ClusterActors.RoomHubs;
 
 /// <summary>The hub of <see cref="RoomHubEndpoints.MapRoomHub"/>. Derive from it to add methods of your own to the same connection.</summary>
 /// <remarks>
-/// It accepts only the JSON protocol. As in any hub, SignalR runs the calls of one connection in order, so a slow room delays that page's
-/// calls to other rooms. Hub filters see methods whose names begin with <c>ClusterActors.</c>, such as <c>ClusterActors.Call</c>.
+/// It accepts only the JSON protocol. A page's calls to one room run in order. Its calls to different rooms, and your own methods, run concurrently.
+/// Hub filters see the methods of this class, such as <c>CallRoomAsync</c>. Their names on the wire begin with <c>ClusterActors.</c>.
 /// </remarks>
 public class RoomHub : Hub
 {
     private RoomOffers Offers => Context.Features.Get<RoomOffers>()!;
 
-    /// <summary>Serves the function <c>call</c> of a page.</summary>
+    /// <summary>Serves the function <c>call</c> of a page. Its reply has the room's version.</summary>
+    /// <remarks>
+    /// SignalR runs one invocation of a connection at a time, except those that upload a stream. So the page passes one without items, and a filter
+    /// keeps the order for each room. That filter reads <c>follows</c>, which tells whether the page has an earlier call without a reply.
+    /// </remarks>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.CallInOrder")]
+    public Task<object?> CallRoomAsync(
+        [FromServices] IServiceProvider services,
+        string? type,
+        string? id,
+        string? name,
+        JsonElement input,
+        string key,
+        bool follows,
+        ChannelReader<bool> upload)
+    {
+        CommandScope.Current?.WantsVersion = true;
+        return CallRoomAsync(services, type, id, name, input, key);
+    }
+
+    /// <summary>Serves a call of the .NET client, or of a page of version 0.16. SignalR runs these one at a time.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Call")]
     public async Task<object?> CallRoomAsync([FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key)
@@ -43,16 +67,26 @@ public class RoomHub : Hub
         }
     }
 
-    /// <summary>Serves the function <c>watch</c> of a page.</summary>
+    /// <summary>Serves a watch of the .NET client, or of a page of version 0.16.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Watch")]
+    public Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
+        WatchRoomAsync(services, type, id, withVersions: false, cancellation);
+
+    /// <summary>Serves the function <c>watch</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.WatchVersions")]
     public async Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation)
+        [FromServices] IServiceProvider services, string? type, string? id, bool withVersions, CancellationToken cancellation)
     {
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
-        var changes = ExactNumbers.Checked(room.WatchChangesAsync(view.Viewer, cancellation));
+        var changes = room.WatchChangesAsync(view.Viewer, cancellation);
+        if (withVersions && changes is RoomStream<RoomChange> { WithVersions: { } versioned })
+            changes = versioned(Context.Features.GetRequiredFeature<VersionedWatches>());
+        changes = ExactNumbers.Checked(changes);
         await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
         return new OfferPolicy(view, Context, room.Id).Guard(changes, services);
     }
@@ -107,6 +141,8 @@ public class RoomHub : Hub
     {
         var endpoint = Context.GetHttpContext()?.GetEndpoint();
         Context.Features.Set(endpoint);
+        Context.Features.Set(new OrderedCalls.Lanes());
+        Context.Features.Set(new VersionedWatches());
         Context.Features.Set(endpoint?.Metadata.GetMetadata<RoomOffers>()
             ?? throw new InvalidOperationException($"The hub {GetType().Name} has no offers. Map it with app.MapRoomHub<{GetType().Name}>."));
         if (Offers.Rooms.Values.Any(room => room.Presence is not null))

@@ -9,7 +9,7 @@ namespace ClusterActors.RoomHubs;
 /// <summary>Extension methods that let pages use rooms without a hub class.</summary>
 public static class RoomHubEndpoints
 {
-    /// <summary>Maps a hub through which pages call, watch and follow the rooms that you offer. A page uses it with <c>roomsOf</c>.</summary>
+    /// <summary>Maps a hub through which pages call, watch and follow the rooms that you offer. A page uses it with <c>connectRooms</c>.</summary>
     /// <remarks>
     /// Unless you add <c>AllowAnonymous()</c>, a user must meet the default policy and all that <c>MapHub</c> would demand, including the
     /// fallback policy. Those two are read at the start. A room's caller is always the connection's <c>UserIdentifier</c>.

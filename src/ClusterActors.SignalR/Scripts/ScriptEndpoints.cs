@@ -11,7 +11,7 @@ public static class ScriptEndpoints
 {
     /// <summary>
     /// Serves two scripts to anonymous users. <c>/clusteractors/signalr.js</c> is Microsoft's SignalR client, which defines the global
-    /// <c>signalR</c>. <c>/clusteractors/live.js</c> defines the global <c>ClusterActors</c>, with <c>roomsOf</c> and other functions.
+    /// <c>signalR</c>. <c>/clusteractors/live.js</c> defines the global <c>ClusterActors</c>, with <c>connectRooms</c> and other functions.
     /// </summary>
     /// <param name="endpoints">The application, or a route group for another path prefix.</param>
     /// <returns>The conventions of both endpoints.</returns>

@@ -27,8 +27,9 @@ account.follow((line, number) => notes.set(number, line.note), { last: 20, onEra
 await rejects(account.call("Balance", {}, { timeout: 1 }), /^unavailable false account\.Balance: the server was not available/);
 await startWithRetry(connection);
 
-const reply: number = await account.call("Deposit", { amount: 5, note: "first" });
-await until(() => balance === reply && notes.get(1) === "first");
+const reply: number = await account.call("Deposit", { amount: 5, note: "first" }, { optimistic: view => ({ ...view, balance: view.balance + 5 }) });
+if (balance !== reply) throw new Error(`The view has ${balance} after the reply ${reply}.`);
+await until(() => notes.get(1) === "first");
 await account.call("Strike", { number: 1 });
 await until(() => notes.size === 0);
 const put: string = await rooms.get("cart").call("Put", { name: "tea" });

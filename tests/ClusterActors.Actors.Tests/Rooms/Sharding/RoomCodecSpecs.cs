@@ -37,6 +37,21 @@ public class RoomCodecSpecs
         Assert.Equal(expected.Select(Describe), RoomCodec.Read(batch.WrittenSpan, Peer).Select(Describe));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_request_for_a_version_and_its_reply_keep_it(bool isStored)
+    {
+        var (batch, version) = (new ArrayBufferWriter<byte>(), new RoomVersion(Epoch: 1L << 52, Count: 7) { IsStored = isStored });
+        RoomCodec.Write(batch, Request with { WantsVersion = true }, wantsReply: true);
+        RoomCodec.Write(batch, 127, Reply with { Version = version });
+
+        var items = RoomCodec.Read(batch.WrittenSpan, Peer);
+
+        Assert.True(items[0] is RoutedRequest { Request: { WantsVersion: true, Trace.Hops: 15 } });
+        Assert.Equal(version, ((RoomCodec.ShardReply)items[1]).Reply.Version);
+    }
+
     [Fact]
     public void A_forwarded_request_keeps_its_caller()
     {

@@ -1,0 +1,317 @@
+// The rooms of live.js with Microsoft's HubConnection on a scripted transport. LiveScriptSpecs runs this file.
+// usage: node room-client.specs.js SIGNALR_JS LIVE_JS
+const assert = require("node:assert/strict");
+const { test } = require("node:test");
+const { createServer, snapshot, until } = require("./scripted-hub.js");
+
+const { connectRooms, roomsOf, startWithRetry } = ClusterActors;
+
+const proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server. HubException: ";
+const noResult = `${proof}The room has given no result. (outcome-unknown)`;
+const unknownMethod = name => `Failed to invoke '${name}' due to an error on the server. HubException: Method does not exist.`;
+
+const item = (version, view, epoch = 1) => ({ epoch, version, patch: view === undefined ? [] : snapshot(view) });
+const add = card => ({ optimistic: view => [...view, card] });
+const idle = () => new Promise(setImmediate);
+
+/** Returns an object whose member "outcome" is set when a promise has ended. */
+function track(promise) {
+  const tracked = {};
+  promise.then(value => { tracked.outcome = { value }; }, error => { tracked.outcome = { code: error.code }; });
+  return tracked;
+}
+
+/** Returns a page that watches an empty board. */
+async function begin(context, callback) {
+  const [server, views, errors] = [createServer(context), [], []];
+  const rooms = roomsOf(server.connection);
+  const board = rooms.get("board", "a");
+  const stop = board.watch(view => {
+    views.push(view);
+    return callback?.(view, board);
+  }, { onError: error => errors.push(error.code ?? error.message) });
+  context.after(stop);
+  await startWithRetry(server.connection);
+  const stream = await server.accept();
+  stream.send(item(0, []));
+  await idle();
+  return { server, rooms, board, views, errors, stop, stream };
+}
+
+// Timers of a second or more wait for the returned function. Node.js 18 cannot mock timers.
+function holdLongTimers(context) {
+  const [held, start] = [new Map(), setTimeout];
+  context.mock.method(globalThis, "setTimeout", (callback, time) => {
+    const timer = start(time >= 1000 ? () => {} : callback, time);
+    if (time >= 1000) held.set(timer.unref(), { callback, time });
+    return timer;
+  });
+  const clear = clearTimeout;
+  context.mock.method(globalThis, "clearTimeout", timer => {
+    held.delete(timer);
+    clear(timer);
+  });
+  return time => {
+    for (const [timer, { callback }] of [...held].filter(([, each]) => each.time === time)) {
+      held.delete(timer);
+      callback();
+    }
+  };
+}
+
+test("A call resolves when the view has its version, also if the view has not changed", async context => {
+  const { server, board, views, stream } = await begin(context);
+  for (const [version, view] of [[2, ["a"]], [4, undefined]]) {
+    const call = track(board.call("Add"));
+    (await server.call(version / 2 - 1)).reply({ epoch: 1, version, value: 7 });
+    stream.send(item(version - 1));
+    await idle();
+    assert.equal(call.outcome, undefined);
+    stream.send(item(version, view));
+    await idle();
+    assert.deepEqual(call.outcome, { value: 7 });
+  }
+  assert.deepEqual(views, [[], ["a"]]);
+});
+
+test("A call resolves at its reply without a watch or a version, and when the watch ends or its view stays away", async context => {
+  const elapse = holdLongTimers(context);
+  const { server, rooms, board, stop } = await begin(context);
+  const calls = [rooms.get("board", "b").call("Add"), board.call("Query"), board.call("Add")].map(track);
+  for (const [index, version] of [{ epoch: 1, version: 1 }, {}, { epoch: 1, version: 1 }].entries()) (await server.call(index)).reply({ ...version, value: 7 });
+  await idle();
+  assert.deepEqual(calls.map(call => call.outcome), [{ value: 7 }, { value: 7 }, undefined]);
+  elapse(10000);
+  await until(() => calls[2].outcome?.value === 7);
+
+  const last = board.call("Add");
+  (await server.call(3)).reply({ epoch: 1, version: 2, value: 8 });
+  await idle();
+  stop();
+  assert.equal(await last, 8);
+});
+
+test("After a move or a restore, a new stream shows the room's view although its version is lower", async context => {
+  const { server, board, views, stream } = await begin(context);
+  stream.send(item(50, ["lost"]));
+  const call = board.call("Add", {}, add("a"));
+  (await server.call(0)).reply({ epoch: 2, version: 1 });
+  stream.send(item(0, ["lost", "a"], 3));
+  await stream.cancelled();
+  const next = await server.accept();
+  next.send(item(0, ["a"], 3));
+  await call;
+  next.send(item(0, ["restored"], 4));
+  assert.deepEqual(views, [[], ["lost"], ["lost", "a"], ["a"], ["restored"]]);
+});
+
+test("A call waits for a slow callback, but not for one that awaits it", async context => {
+  const elapse = holdLongTimers(context);
+  const steps = {};
+  const { server, board, views, stream } = await begin(context, ([card], room) => steps[card]?.(room));
+  let finish, inner;
+  steps.slow = () => new Promise(resolve => { finish = resolve; });
+  steps.direct = room => room.call("Add");
+  steps.later = room => idle().then(() => (inner = room.call("Add")));
+
+  const outer = track(board.call("Add"));
+  stream.send(item(0, ["slow"]), item(1, ["direct"]));
+  (await server.call(0)).reply({ epoch: 1, version: 1 });
+  await idle();
+  assert.equal(outer.outcome, undefined);
+  finish();
+  await until(() => outer.outcome);
+  (await server.call(1)).reply({ epoch: 1, version: 2 });
+  stream.send(item(2, ["later"]));
+  (await server.call(2)).reply({ epoch: 1, version: 3 });
+  stream.send(item(3, ["last"]));
+  await idle();
+  elapse(1000);
+  await inner;
+  await until(() => views.at(-1)[0] === "last");
+});
+
+test("An optimistic change appears at once, once, and goes with a refusal", async context => {
+  const { server, board, views, stream } = await begin(context);
+  const card = { title: "a" };
+  const [kept, refused] = [board.call("Add", {}, add(card)), board.call("Add", {}, add("b"))];
+  assert.deepEqual(views.at(-1), [card, "b"]);
+  assert.deepEqual([views.at(-1), views.at(-1)[0], card].map(Object.isFrozen), [true, true, false]);
+
+  stream.send(item(1, [card]));
+  (await server.call(0)).reply({ epoch: 1, version: 1 });
+  await kept;
+  (await server.call(1)).fail(`${proof}No. ()`);
+
+  await assert.rejects(refused, { code: "refused", mayHaveHappened: false });
+  assert.deepEqual(views, [[], [card], [card, "b"], [card, "b"], [card]]);
+});
+
+test("An optimistic function that throws or returns nothing is reported once, and its call goes on", async context => {
+  const { server, board, views, errors, stream } = await begin(context);
+  const calls = [view => view.push("a"), () => {}].map(optimistic => board.call("Add", {}, { optimistic }));
+  stream.send(item(2, ["a", "b"]));
+  for (const version of [1, 2]) (await server.call(version - 1)).reply({ epoch: 1, version });
+  await Promise.all(calls);
+  assert.deepEqual(views, [[], ["a", "b"]]);
+  assert.match(errors.join("|"), /^[^|]*not extensible\|An optimistic function must return[^|]*$/);
+});
+
+test("Views wait for the reply to an optimistic call only for a limited time", async context => {
+  const elapse = holdLongTimers(context);
+  const { server, board, views, stream } = await begin(context);
+  const call = board.call("Add", {}, add("a"));
+  const attempt = await server.call(0);
+  stream.send(item(2, ["a", "other"]));
+  assert.deepEqual(views.at(-1), ["a"]);
+  elapse(30000);
+  assert.deepEqual(views.at(-1), ["a", "other"]);
+  attempt.reply({ epoch: 1, version: 1 });
+  await call;
+});
+
+test("Calls to one room are in flight together and are repeated in order, while a lost room delays no other", async context => {
+  const server = createServer(context);
+  const rooms = roomsOf(server.connection);
+  await server.connection.start();
+  const lost = Array.from({ length: 40 }, (_, title) => rooms.get("board", "lost").call("Rename", { title }));
+  await server.call(31);
+  const healthy = rooms.get("board", "healthy").call("Rename");
+  (await server.call(32)).reply({ value: "fine" });
+  assert.equal(await healthy, "fine");
+
+  for (let index = 0; index < 32; index++) (await server.call(index)).fail(noResult);
+  for (let title = 0; title < 40; title++) {
+    const { args: [, , , input, key], reply } = await server.call(33 + title);
+    assert.deepEqual([input.title, key.split(",")[1]], [title, `${title + 1}`]);
+    reply({ value: title });
+  }
+  assert.deepEqual([0, 1, 33, 34].map(index => server.calls()[index].arguments[5]), [false, true, false, true]);
+  assert.equal((await Promise.all(lost)).at(-1), 39);
+});
+
+test("A call that is too large is given up, and the call to another room goes on", async context => {
+  const server = createServer(context);
+  const rooms = roomsOf(server.connection);
+  await server.connection.start();
+  const [large, small] = ["large", "small"].map(id => track(rooms.get("board", id).call("Add")));
+  await server.call(1);
+  server.close("Connection closed with an error.", true);
+  for (let index = 2; !small.outcome || !large.outcome; index++) {
+    const call = await server.call(index);
+    await idle();
+    if (call.args[1] === "large") server.close("Connection closed with an error.", true);
+    else call.reply({ value: 1 });
+    await idle();
+  }
+  assert.deepEqual([large.outcome, small.outcome, server.calls().length], [{ code: "outcome-unknown" }, { value: 1 }, 6]);
+});
+
+test("On an instance of version 0.16, calls go one at a time and resolve at their reply, until the next connection", async context => {
+  const [server, views] = [createServer(context), []];
+  const board = roomsOf(server.connection).get("board", "a");
+  context.after(board.watch(view => views.push(view), { onError: assert.fail }));
+  await server.connection.start();
+  const calls = [board.call("Add", {}, add("a")), board.call("Add")];
+  const first = await server.accept();
+  for (const index of [0, 1]) (await server.call(index)).fail(unknownMethod("ClusterActors.CallInOrder"));
+  first.end(unknownMethod(first.target));
+  const [stream, call] = [await server.accept(), await server.call(2)];
+  await idle();
+  assert.deepEqual([stream.target, stream.args, call.target, call.args.length, server.calls().length],
+    ["ClusterActors.Watch", ["board", "a"], "ClusterActors.Call", 5, 3]);
+  stream.send(snapshot(["a"]));
+  call.reply(1);
+  (await server.call(3)).reply(2);
+  assert.deepEqual([await Promise.all(calls), views], [[1, 2], [["a"]]]);
+
+  const later = board.call("Add", {}, add("b"));
+  (await server.call(4)).reply(3);
+  await later;
+  stream.send(snapshot(["a", "b"]));
+  assert.deepEqual(views.slice(1), [["a", "b"], ["a", "b"]]);
+  server.lose();
+  assert.equal((await server.accept()).target, "ClusterActors.WatchVersions");
+});
+
+test("A store shares the stream, survives strict mode, and shows a refusal in place of the view", async context => {
+  const { server, rooms, board, errors, stop, stream } = await begin(context);
+  assert.equal(rooms.get("board", "a"), board);
+  board.view.subscribe(() => {})();
+  stop();
+  context.after(board.view.subscribe(() => {}));
+  await idle();
+  assert.deepEqual([board.view.get(), server.streams().length], [{ view: [], error: undefined }, 1]);
+  assert.equal(board.view.get(), board.view.get());
+
+  context.mock.method(Math, "random", () => 0.99);
+  stream.end("You are no member. (forbidden)");
+  await until(() => board.view.get().error);
+  assert.deepEqual([board.view.get().view, board.view.get().error.code, errors], [undefined, "forbidden", []]);
+
+  const joined = board.call("Join");
+  (await server.call(0)).reply({ epoch: 1, version: 1 });
+  (await server.accept()).send(item(1, ["again"]));
+  await joined;
+  assert.deepEqual(board.view.get(), { view: ["again"], error: undefined });
+});
+
+test("Each error of a stream has a code", async context => {
+  let { server, errors, stream } = await begin(context);
+  const unexpected = "An error occurred on the server while streaming results.";
+  for (const message of ["Sold. (sold)", "Sold (sorry) ()", unexpected, `${unexpected} (unavailable)`, undefined]) {
+    stream.end(message);
+    stream = await server.accept();
+  }
+  stream.send({ epoch: 1, version: 1, patch: [{ op: "remove", path: "/none/left" }] });
+  await server.accept();
+  assert.deepEqual(errors, ["sold", "refused", "failed", "unavailable", "unavailable", "failed"]);
+});
+
+test("Presence gives the whole list, and begins anew after a reconnect", async context => {
+  const [server, lists] = [createServer(context), []];
+  context.after(roomsOf(server.connection).get("board", "a").presence(users => lists.push(users)));
+  await server.connection.start();
+  (await server.accept()).send({ joined: ["bo", "ann"], left: [] }, { joined: ["cy"], left: ["bo"] });
+  server.lose();
+  (await server.accept()).send({ joined: ["ann"], left: [] });
+  assert.deepEqual(lists, [["ann", "bo"], ["ann", "cy"], ["ann"]]);
+});
+
+test("Older entries come oldest first, also through a reconnect, and a refusal rejects", async context => {
+  const server = createServer(context);
+  const board = roomsOf(server.connection).get("board", "a");
+  const read = board.older({ before: 9, limit: 2 });
+  await server.connection.start();
+  (await server.accept()).send({ number: 8, value: "b" });
+  server.lose();
+  const stream = await server.accept();
+  stream.send({ number: 8, value: "b" }, { number: 7, value: "a" });
+  stream.end();
+  assert.deepEqual([stream.args, await read], [["board", "a", 9, 2], [{ number: 7, value: "a" }, { number: 8, value: "b" }]]);
+
+  const old = board.older();
+  (await server.accept()).end(unknownMethod("ClusterActors.Older"));
+  await assert.rejects(old, { code: "not-offered" });
+  await assert.rejects(board.older({ limit: 0 }), { code: "invalid-argument" });
+});
+
+test("connectRooms tries again after a failure and a denial, and close ends its calls", async context => {
+  const elapse = holdLongTimers(context);
+  const [server, errors] = [createServer(context, "down", "Status code '401'", "Status code '401'"), []];
+  const builder = { withUrl: () => builder, withAutomaticReconnect: () => builder, build: () => server.connection };
+  const signalR = { HubConnectionBuilder: class { constructor() { return builder; } } };
+  const rooms = connectRooms("/rooms", { signalR, onError: error => errors.push(error.code) });
+  context.after(rooms.status.subscribe(() => {}));
+  const [first, second] = [rooms.get("board", "a").call("Add"), track(rooms.get("board", "a").call("Add"))];
+  await until(() => rooms.status.get().status === "refused");
+  await until(() => elapse(5000) ?? rooms.status.get().status === "live");
+  (await server.call(0)).reply({ value: 1 });
+  assert.equal(await first, 1);
+
+  await rooms.close();
+
+  await assert.rejects(rooms.get("board", "a").call("Add"), { code: "closed", mayHaveHappened: false });
+  await assert.rejects(rooms.get("board", "a").older(), { code: "closed" });
+  assert.deepEqual([second.outcome, rooms.status.get().error.code, errors], [{ code: "closed" }, "closed", ["unavailable", "unauthorized"]]);
+});
