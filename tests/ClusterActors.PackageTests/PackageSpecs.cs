@@ -256,7 +256,7 @@ public sealed class PackageSpecs
         Directory.GetFiles(_packages.Within("packages"), "*.nupkg"), file => Read(file, ".nuspec").Contains("id=\"LightningDB\"", StringComparison.Ordinal));
 
     [Fact]
-    public async Task Every_reference_of_a_published_application_resolves()
+    public async Task A_published_application_resolves_every_reference_and_has_one_native_library_of_the_store()
     {
         var version = typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3);
         var folder = Directory.CreateDirectory(_packages.Within("everything")).FullName;
@@ -278,6 +278,7 @@ public sealed class PackageSpecs
         using var application = new ProgramFolder(Path.Combine(folder, "app"));
         var unresolved = application.FindUnresolved()
             .Where(line => !(isReplaced && line.StartsWith("Akka.DistributedData.LightningDB:", StringComparison.Ordinal))).ToList();
+        Assert.Single(Directory.GetFiles(Path.Combine(folder, "app"), "*rocksdb*"));
         Assert.NotEmpty(application.ReferencesOf("ClusterActors.SignalR"));
         Assert.True(unresolved.Count == 0, string.Join('\n', unresolved));
     }
