@@ -74,7 +74,7 @@ internal sealed class TokenKeyReader
         }
     }
 
-    private static SecurityKey? Import(PemBlock block)
+    private static AsymmetricSecurityKey? Import(PemBlock block)
     {
         if (block.Label == "RSA PUBLIC KEY")
         {
@@ -116,7 +116,7 @@ internal sealed class TokenKeyReader
         }
     }
 
-    private static SecurityKey? Import(JsonWebKey key)
+    private static AsymmetricSecurityKey? Import(JsonWebKey key)
     {
         // Some providers drop the leading zeros of a coordinate. The library would skip such a key, and only the provider could correct it.
         if (key is { Kty: "EC", X: not null, Y: not null })
