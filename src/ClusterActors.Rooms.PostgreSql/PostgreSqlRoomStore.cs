@@ -19,7 +19,9 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
     private const long Minute = 60_000;
 
     // A record can have 1 MiB.
-    private const int RowsPerList = 64;
+    // The pages of a listing grow, so that a short one reads little.
+    private const int FirstRowsPerList = 16;
+    private const int MaxRowsPerList = 64;
 
     private static readonly TimeSpan FirstLockRetry = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LastLockRetry = TimeSpan.FromSeconds(1);
@@ -89,21 +91,22 @@ internal class PostgreSqlRoomStore(ConnectionPool pool, bool ownsPool, string? s
         string type, string prefix, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var tables = await OpenAsync(cancellation).ConfigureAwait(false);
-        List<object> rows;
-        do
+        for (var limit = FirstRowsPerList; ; limit = Math.Min(2 * limit, MaxRowsPerList))
         {
             var list = new Statement(
                 tables.List,
-                () => [Value(type), Value(prefix), Value(after ?? ""), Value(RowsPerList)],
+                () => [Value(type), Value(prefix), Value(after ?? ""), Value(limit)],
                 row => KeyValuePair.Create(row.GetString(2), RoomIn(row)));
-            rows = await RunAsync(_reads, list, null, cancellation).ConfigureAwait(false);
+            var rows = await RunAsync(_reads, list, null, cancellation).ConfigureAwait(false);
             foreach (var room in rows.Cast<KeyValuePair<string, StoredRoom>>())
             {
                 after = room.Key;
                 yield return room;
             }
+
+            if (rows.Count < limit)
+                yield break;
         }
-        while (rows.Count == RowsPerList);
     }
 
     public async IAsyncEnumerable<string> ListTypesAsync([EnumeratorCancellation] CancellationToken cancellation)

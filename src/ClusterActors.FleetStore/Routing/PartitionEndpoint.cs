@@ -73,10 +73,11 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         }
     }
 
+    public const int MaxPageBytes = 256 * 1024;
+
     // A link closes at 32 MiB of pending output, so stop producing well before that.
     private const long MaxBacklogForReads = 8 << 20;
     private const long MaxBacklogForChanges = 16 << 20;
-    private const int MaxPageBytes = 256 * 1024;
 
     // What a response costs besides its key and value.
     private const int ResponseBytes = 64;
@@ -288,7 +289,8 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         if (listing.Refusal is { } refusal)
             return Refusal(request, refusal);
         var (page, count) = (new ArrayBufferWriter<byte>(), 0);
-        for (; count < listing.Keys.Count && page.WrittenCount < MaxPageBytes; count++)
+        var maxBytes = request.PageBytes is > 0 and < MaxPageBytes ? request.PageBytes : MaxPageBytes;
+        for (; count < listing.Keys.Count && page.WrittenCount < maxBytes; count++)
         {
             var item = request.Operation == StoreOperation.ListKeys
                 ? new StoreResponse(0, StoreStatus.Done)

@@ -31,7 +31,12 @@ internal static class StoreListing
 
             // Pages grow, so that a short list reads little and a long one needs few round trips. A primary scans as many entries as were
             // requested, so the limit follows what has fitted into this page.
-            _next = _next with { Value = _page[^1].Key, Number = Math.Min(2 * _page.Count, DataLimits.MaxListed) };
+            _next = _next with
+            {
+                Value = _page[^1].Key,
+                Number = Math.Min(2 * _page.Count, DataLimits.MaxListed),
+                PageBytes = Math.Min(2 * _next.PageBytes, PartitionEndpoint.MaxPageBytes),
+            };
             return true;
         }
     }
@@ -52,16 +57,17 @@ internal static class StoreListing
         var count = (int)Check(await router.CallAsync(new PartitionCountCall(), cancellation).ConfigureAwait(false)).Number;
         int[] partitions = FleetPartitions.OfPrefix(request.Key.Span, count) is { } only ? [only] : [.. Enumerable.Range(0, count)];
         var page = Math.Min((request.Number * 3 / 2 / partitions.Length) + MinPage, DataLimits.MaxListed);
-        var cursors = Array.ConvertAll(partitions, partition => new Cursor(request with { Partition = partition, Number = page }));
+        var first = request with { Number = page, PageBytes = PartitionEndpoint.MaxPageBytes / partitions.Length };
+        var cursors = Array.ConvertAll(partitions, partition => new Cursor(first with { Partition = partition }));
         var hasItems = await Task.WhenAll(cursors.Select(cursor => cursor.MoveNextAsync(router, cancellation).AsTask())).ConfigureAwait(false);
         var queue = new PriorityQueue<Cursor, ReadOnlyMemory<byte>>(
             cursors.Where((_, index) => hasItems[index]).Select(cursor => (cursor, cursor.Current.Key)), KeyOrder);
-        while (queue.TryDequeue(out var first, out _))
+        while (queue.TryDequeue(out var cursor, out _))
         {
-            if (first.Current.Status == StoreStatus.Done)
-                yield return first.Current;
-            if (await first.MoveNextAsync(router, cancellation).ConfigureAwait(false))
-                queue.Enqueue(first, first.Current.Key);
+            if (cursor.Current.Status == StoreStatus.Done)
+                yield return cursor.Current;
+            if (await cursor.MoveNextAsync(router, cancellation).ConfigureAwait(false))
+                queue.Enqueue(cursor, cursor.Current.Key);
         }
     }
 

@@ -42,4 +42,36 @@ public sealed class StoreListingSpecs
             return new StoreResponse(0, StoreStatus.Done) { Value = page.WrittenMemory, Number = limits.Count < Pages ? 1 : 0 };
         }
     }
+
+    [Fact]
+    public async Task A_short_listing_of_large_entries_reads_few_more_than_it_returns()
+    {
+        const int Partitions = 16;
+        const int EntryBytes = 50_000;
+        var clock = new FakeTimeProvider();
+        var router = new StoreRouter(new PartitionStores("self", clock), TimeSpan.FromHours(1), clock);
+        var request = new StoreRequest(0, StoreOperation.ListEntries, 0, default) { Number = DataLimits.DefaultListed };
+        var read = 0;
+
+        var listing = StoreListing.MergeAsync(router, request, default).Take(10).CountAsync().AsTask();
+        await Eventually.HoldsAsync(AnswerCalls, "the listing has ended");
+
+        Assert.Equal(10, await listing);
+        Assert.InRange(read, 10, Partitions + 10);
+
+        bool AnswerCalls()
+        {
+            foreach (var call in router.Take())
+                router.Complete(call, call is PartitionCountCall ? new(0, StoreStatus.Done) { Number = Partitions } : PageOf(call.Request));
+            return listing.IsCompleted;
+        }
+
+        StoreResponse PageOf(StoreRequest asked)
+        {
+            var page = new ArrayBufferWriter<byte>();
+            while (page.WrittenCount < (asked.PageBytes > 0 ? asked.PageBytes : PartitionEndpoint.MaxPageBytes))
+                StoreCodec.Write(page, new StoreResponse(0, StoreStatus.Done) { Key = new[] { (byte)++read }, Value = new byte[EntryBytes] });
+            return new StoreResponse(0, StoreStatus.Done) { Value = page.WrittenMemory, Number = 1 };
+        }
+    }
 }
