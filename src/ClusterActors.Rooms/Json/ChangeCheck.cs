@@ -7,14 +7,32 @@ namespace ClusterActors.Rooms.Json;
 /// <summary>A room's state as JSON, which shows whether a turn has changed it in place.</summary>
 /// <param name="Check">The check that has taken it. A hot reload replaces that.</param>
 /// <param name="Json">The state.</param>
-internal sealed record StateSnapshot(ChangeCheck Check, byte[] Json);
+internal sealed record StateSnapshot(ChangeCheck Check, byte[] Json)
+{
+    /// <summary>The fields of that state; <see langword="null"/> if it is small, or has parts that a walk cannot see.</summary>
+    public FieldTrail? Trail { get; init; }
+}
 
-/// <summary>Finds the changes in place in the states of one mutable type. That costs one serialization. Thread-safe.</summary>
+/// <summary>Finds the changes in place in the states of one mutable type. That costs one serialization or one walk. Thread-safe.</summary>
 /// <param name="contract">Writes the states as a save does.</param>
 /// <param name="mayVary">Whether equal states may have different JSON, as with a property that reads a clock, or a converter that encrypts.</param>
 internal sealed class ChangeCheck(JsonTypeInfo contract, bool mayVary)
 {
+    // A smaller state is serialized in a few microseconds, and most rooms need no memory for a trail.
+    private const int MinTrailedBytes = 2048;
+
     private readonly ValueComparer _comparer = new(contract.Options, comparesCopies: true);
+    private readonly FieldWalks _walks = new(contract.Options);
+
+    /// <summary>Returns the snapshot of a state whose JSON is known.</summary>
+    /// <param name="state">The state.</param>
+    /// <param name="json">Its JSON.</param>
+    /// <param name="earlier">A snapshot that is no longer needed, and whose memory the new one takes over.</param>
+    public StateSnapshot Keep(object state, byte[] json, StateSnapshot? earlier)
+    {
+        var trail = json.Length < MinTrailedBytes ? null : earlier?.Trail ?? new FieldTrail(_walks);
+        return new(this, json) { Trail = trail?.TryRecord(state, maxBytes: 4 * json.Length) == true ? trail : null };
+    }
 
     /// <param name="state">The state.</param>
     /// <param name="likely">JSON that is in memory anyway. If it is equal, the snapshot shares it.</param>

@@ -25,7 +25,7 @@ internal static class DeepImmutable
     public static bool Is(Type type, JsonSerializerOptions stored) => Is(type, stored, []);
 
     /// <summary>Lists the instance fields of a type, with those that it inherits.</summary>
-    private static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(RoomContracts.Declared).Concat(FieldsOf(type.BaseType));
+    public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(RoomContracts.Declared).Concat(FieldsOf(type.BaseType));
 
     private static bool Is(Type type, JsonSerializerOptions stored, HashSet<Type> seen)
     {

@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Records;
 namespace ClusterActors.Rooms.Turns;
 
 /// <summary>Decides what one turn stores of the state. A change in place counts as a save, or fails a turn that must not save (R5).</summary>
-/// <remarks>The room's object keeps the snapshot from one completed turn to the next, so a turn serializes a mutable state only once.</remarks>
+/// <remarks>The room's object keeps the snapshot from one completed turn to the next, so a turn serializes a mutable state at most once.</remarks>
 internal readonly struct TurnState
 {
     private readonly RoomTurn _turn;
@@ -28,14 +28,20 @@ internal readonly struct TurnState
         if (_turn.Deletes)
             return null;
         var state = _turn.Room!.BoxedState;
-        if (!_turn.Saves && !HasChanged(state))
+        if (!_turn.Saves && _before?.Trail?.Matches(state) == true)
         {
             _turn.Object.Snapshot = _before;
             return null;
         }
 
+        if (!_turn.Saves && !HasChanged(state))
+        {
+            _turn.Object.Snapshot = _before?.Check.Keep(state, _before.Json, _before);
+            return null;
+        }
+
         var json = _format.Write(state, _turn.Layout);
-        _turn.Object.Snapshot = _turn.Layout is null && _format.Changes is { } check ? new(check, json) : null;
+        _turn.Object.Snapshot = _turn.Layout is null ? _format.Changes?.Keep(state, json, _before) : null;
         return json;
     }
 
