@@ -38,6 +38,12 @@ test("A patch changes the view", async context => {
   assert.deepEqual([values, errors], [["packed"], []]);
 });
 
+test("A splice changes the middle of a text", async context => {
+  const { stream, values, errors } = await begin(context, watch);
+  stream.send(snapshot({ text: "😀 cat sat" }), [{ op: "splice", path: "/text", at: 3, remove: 3, value: "horse" }]);
+  assert.deepEqual([values[1], errors], [{ text: "😀 horse sat" }, []]);
+});
+
 test("Views share their unchanged parts, and a callback cannot corrupt them", async context => {
   const { stream, values, errors } = await begin(context, watch, { callback: view => view.lines.push("mine") });
   stream.send(snapshot({ lines: ["a"], other: {} }), [{ op: "append", path: "/lines/0", value: "b" }]);

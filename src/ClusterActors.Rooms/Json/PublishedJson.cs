@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -15,6 +16,7 @@ internal sealed class PublishedJson
     // A message, its patch and an operation enclose a view. A .NET client closes its connection at a deeper message.
     private const int ViewDepth = DefaultDepth - 3;
 
+    private readonly ConcurrentDictionary<Type, bool> _isImmutable = new();
     private readonly ValueWriter _writer;
     private readonly ValueReader _reader;
     private readonly JavaScriptEncoder? _encoder;
@@ -50,6 +52,9 @@ internal sealed class PublishedJson
     public byte[] Write(object? value, Type type) => Escaped(WriteAs(value, type is { IsAbstract: true, IsInterface: false } ? typeof(object) : type));
 
     public byte[] WriteView<TView>(TView view) => WriteAs(view, typeof(TView));
+
+    /// <summary>Whether nothing can be changed in what <see cref="ReadView"/> returns for a type.</summary>
+    public bool IsImmutable(Type view) => _isImmutable.GetOrAdd(view, static (type, options) => DeepImmutable.Is(type, options), _reader.Options);
 
     public TView ReadView<TView>(byte[] json)
     {

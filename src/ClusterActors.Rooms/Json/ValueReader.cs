@@ -11,16 +11,18 @@ internal sealed class ValueReader
         public static readonly ConditionalWeakTable<JsonSerializerOptions, ValueReader> Readers = [];
     }
 
-    private readonly JsonSerializerOptions _options;
     private readonly JsonSerializerOptions _withoutFields;
 
     /// <param name="chosen">The user's options.</param>
     /// <param name="contracts">Extends them.</param>
     public ValueReader(JsonSerializerOptions chosen, RoomContracts contracts)
     {
-        _options = contracts.Extend(chosen);
-        _withoutFields = new(_options) { IncludeFields = false };
+        Options = contracts.Extend(chosen);
+        _withoutFields = new(Options) { IncludeFields = false };
     }
+
+    /// <summary>The options that it tries first.</summary>
+    public JsonSerializerOptions Options { get; }
 
     /// <summary>Returns the reader of a program without rooms.</summary>
     public static ValueReader Of<T>(JsonSerializerOptions chosen) => Cache<T>.Readers.GetValue(chosen, static options => new(options, ContractsOf(typeof(T))));
@@ -34,7 +36,7 @@ internal sealed class ValueReader
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(json, _options)!;
+            return JsonSerializer.Deserialize<T>(json, Options)!;
         }
         catch (InvalidOperationException)
         {

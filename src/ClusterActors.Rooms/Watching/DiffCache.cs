@@ -2,8 +2,8 @@ namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Lets the patches of one <see cref="WakeUpPass"/> share the operations for a large part that their views have in common.</summary>
 /// <remarks>
-/// Those operations depend only on the part's path, its old bytes and its new bytes, and all three are compared in full. A reader therefore
-/// gets the same patch as without the cache, and nothing of another view. The cache belongs to one thread, until it is disposed.
+/// Those operations depend only on the part's path, its old and new bytes, and whether the reader takes splices. All are compared in full,
+/// so a reader gets the same patch as without the cache, and nothing of another view. The cache belongs to one thread, until it is disposed.
 /// </remarks>
 internal sealed class DiffCache : IDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class DiffCache : IDisposable
     [ThreadStatic]
     private static DiffCache? _current;
 
-    private Dictionary<string, Entry>? _lastByPath;
+    private Dictionary<(string Path, bool Splices), Entry>? _lastByPath;
 
     private DiffCache()
     {
@@ -32,16 +32,16 @@ internal sealed class DiffCache : IDisposable
     public static DiffCache Begin() => _current = new DiffCache();
 
     /// <summary>Returns the operations for a change, if it equals the last one at its path.</summary>
-    public List<PatchOperation>? Find(string path, JsonSlice before, JsonSlice after)
+    public List<PatchOperation>? Find((string Path, bool Splices) key, JsonSlice before, JsonSlice after)
     {
-        if (_lastByPath?.GetValueOrDefault(path) is not { } last || !last.After.Equals(after) || !last.Before.Equals(before))
+        if (_lastByPath?.GetValueOrDefault(key) is not { } last || !last.After.Equals(after) || !last.Before.Equals(before))
             return null;
         Hits++;
         return last.Operations;
     }
 
-    public void Store(string path, JsonSlice before, JsonSlice after, List<PatchOperation> operations) =>
-        (_lastByPath ??= new(StringComparer.Ordinal))[path] = new Entry(before, after, operations);
+    public void Store((string Path, bool Splices) key, JsonSlice before, JsonSlice after, List<PatchOperation> operations) =>
+        (_lastByPath ??= [])[key] = new Entry(before, after, operations);
 
     public void Dispose() => _current = null;
 }

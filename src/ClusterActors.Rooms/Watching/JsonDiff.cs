@@ -6,7 +6,8 @@ namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Finds the operations of a <see cref="RoomChange"/>. Values are equal if their JSON is, because one serializer has written both.</summary>
 /// <remarks>The clients know no <c>move</c>, so a moved item is removed and added. The time is linear for each level of nesting.</remarks>
-internal sealed class JsonDiff
+/// <param name="splices">Whether the reader can apply a <see cref="TextSplice"/>.</param>
+internal sealed class JsonDiff(bool splices)
 {
     /// <summary>How the items of two lists find each other. Each way handles what the one before has left.</summary>
     private enum Pairing
@@ -40,17 +41,17 @@ internal sealed class JsonDiff
     private bool IsFull => _patch.Bytes > _maxBytes;
 
     /// <summary>Returns a patch, or a snapshot if that is smaller or there is no earlier value.</summary>
-    public static byte[] Between(byte[]? before, byte[] after) =>
-        before is not null && HasParts(after) && PatchOf(JsonSlice.Of(before), JsonSlice.Of(after)) is var patch
+    public static byte[] Between(byte[]? before, byte[] after, bool splices = false) =>
+        before is not null && HasParts(after) && PatchOf(JsonSlice.Of(before), JsonSlice.Of(after), splices) is var patch
         && patch.Length <= SnapshotStart.Length + after.Length
             ? patch
             : [.. SnapshotStart, .. after, .. "}]"u8];
 
     private static bool HasParts(byte[] json) => json is [(byte)'{' or (byte)'[' or (byte)'"', ..];
 
-    private static byte[] PatchOf(JsonSlice before, JsonSlice after)
+    private static byte[] PatchOf(JsonSlice before, JsonSlice after, bool splices)
     {
-        var diff = new JsonDiff();
+        var diff = new JsonDiff(splices);
         if (!before.Equals(after))
             diff.Change("", before, after);
         return diff._patch.ToJson();
@@ -132,7 +133,7 @@ internal sealed class JsonDiff
     {
         // Views that are equal as a whole already share their patch (TopicVersion).
         var cache = path.Length > 0 && after.Bytes.Length >= DiffCache.MinBytes ? DiffCache.Current : null;
-        if (cache?.Find(path, before, after) is { } operations)
+        if (cache?.Find((path, splices), before, after) is { } operations)
         {
             foreach (var operation in operations)
                 _patch.Add(operation);
@@ -150,7 +151,7 @@ internal sealed class JsonDiff
         }
 
         _maxBytes = outerMaxBytes;
-        cache?.Store(path, before, after, _patch.CopyAfter(count));
+        cache?.Store((path, splices), before, after, _patch.CopyAfter(count));
     }
 
     private bool TryChangeInside(string path, JsonSlice before, JsonSlice after)
@@ -161,6 +162,8 @@ internal sealed class JsonDiff
             ChangeList(path, before.Items().ToArray(), after.Items().ToArray());
         else if (before.IsText && before.Bytes[..^1] is var start && after.Bytes.StartsWith(start))
             _patch.Add(new("append", path, after) { Known = start.Length });
+        else if (splices && TextSplice.Between(before, after) is { } splice)
+            _patch.Add(new("splice", path) { Splice = splice });
         else
             return false;
         return true;

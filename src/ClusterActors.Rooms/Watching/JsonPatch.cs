@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ClusterActors.Rooms.Primitives;
@@ -19,8 +21,11 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonSli
     /// <summary>For an <c>add</c> to an object, the member that follows the new one.</summary>
     public string? Before { get; init; }
 
+    /// <summary>For a <c>splice</c>, which has no <see cref="Value"/>.</summary>
+    public TextSplice? Splice { get; init; }
+
     /// <summary>Its approximate size as JSON.</summary>
-    public int Bytes => Overhead + Name.Length + Path.Length + (Before?.Length ?? 0) + Rest.Length;
+    public int Bytes => Overhead + Name.Length + Path.Length + (Before?.Length ?? 0) + (Splice is null ? Rest.Length : Overhead + Splice.Text.Length);
 
     private ReadOnlySpan<byte> Rest => Value.Bytes[Known..];
 
@@ -30,7 +35,12 @@ internal readonly record struct PatchOperation(string Name, string Path, JsonSli
         WriteText(output, ""","path":"""u8, Path);
         if (Before is not null)
             WriteText(output, ""","before":"""u8, Before);
-        if (!Rest.IsEmpty)
+        if (Splice is var (at, remove, text))
+        {
+            output.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $",\"at\":{at},\"remove\":{remove}")));
+            WriteText(output, ""","value":"""u8, text);
+        }
+        else if (!Rest.IsEmpty)
         {
             output.Write(""","value":"""u8);
             if (Known > 0)

@@ -78,7 +78,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         var (topic, newRight) = TopicOfView(room, viewer, caller);
         return new RoomStream<TView>(watcher => WatchAsync(room, topic, newRight(), watcher, Read, versioned: null, cancellation));
 
-        TView Read(TopicVersion? seen, TopicVersion version) => context.Types.Published.ReadView<TView>(version.Value.Bytes);
+        TView Read(TopicVersion? seen, TopicVersion version) => version.Read<TView>(context.Types.Published);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>

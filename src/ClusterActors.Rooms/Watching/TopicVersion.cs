@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Watching;
@@ -9,7 +10,8 @@ namespace ClusterActors.Rooms.Watching;
 /// <param name="value">The value.</param>
 internal sealed class TopicVersion(long number, TopicValue value)
 {
-    private ImmutableDictionary<long, RoomChange> _changes = [];
+    private ImmutableDictionary<(long Earlier, bool Splices), RoomChange> _changes = [];
+    private Dictionary<Type, object?>? _views;
 
     public long Number => number;
 
@@ -22,11 +24,27 @@ internal sealed class TopicVersion(long number, TopicValue value)
     public HistoryHead History => field ??= HistoryHead.Read(value.Bytes);
 
     /// <summary>Returns the patch from an earlier version or, for <see langword="null"/>, a snapshot.</summary>
-    public RoomChange ChangeFrom(TopicVersion? earlier) => ImmutableInterlocked.GetOrAdd(
+    /// <param name="earlier">The version that the reader has.</param>
+    /// <param name="splices">Whether the reader can apply a <see cref="TextSplice"/>.</param>
+    public RoomChange ChangeFrom(TopicVersion? earlier, bool splices = false) => ImmutableInterlocked.GetOrAdd(
         ref _changes,
-        earlier?.Number ?? 0,
-        static (_, values) => RoomChange.Of(JsonDiff.Between(values.Before, values.After)),
+        (Earlier: earlier?.Number ?? 0, Splices: splices),
+        static (key, values) => RoomChange.Of(JsonDiff.Between(values.Before, values.After, key.Splices)),
         (Before: earlier?.Value.Bytes, After: value.Bytes));
+
+    /// <summary>Returns the view as an object. Its readers share one if nothing in it can change.</summary>
+    public TView Read<TView>(PublishedJson json)
+    {
+        if (!json.IsImmutable(typeof(TView)))
+            return json.ReadView<TView>(value.Bytes);
+        var views = LazyInitializer.EnsureInitialized(ref _views);
+        lock (views)
+        {
+            if (!views.TryGetValue(typeof(TView), out var view))
+                views[typeof(TView)] = view = json.ReadView<TView>(value.Bytes);
+            return (TView)view!;
+        }
+    }
 }
 
 /// <summary>A topic that has watchers on this worker. Its <see cref="RoomFeed"/> changes it, and any thread reads <see cref="Current"/>.</summary>

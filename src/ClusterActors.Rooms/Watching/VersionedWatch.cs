@@ -63,7 +63,7 @@ internal sealed class VersionedWatch(VersionedWatches page, RoomKey room, Watche
 
     /// <summary>Returns the item for the value of the last <see cref="Look"/>.</summary>
     public RoomChange ChangeBetween(TopicVersion? seen, TopicVersion current) =>
-        (current.Value.IsSameAs(seen?.Value) ? NoChange : current.ChangeFrom(seen)).With(_given = _known);
+        (current.Value.IsSameAs(seen?.Value) ? NoChange : current.ChangeFrom(seen, splices: true)).With(_given = _known);
 
     public void Dispose()
     {

@@ -22,7 +22,7 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
 
         public string Handle(Rename call)
         {
-            Save(call.Title == "rude" ? throw Refuse("Be polite.", "rude") : State + call.Title);
+            Save(call.Title == "rude" ? throw Refuse("Be polite.", "rude") : call.Title == "front" ? call.Title + State : State + call.Title);
             return State;
         }
 
@@ -117,6 +117,26 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
 
         Assert.True(await items.MoveNextAsync());
         Assert.Equal((VersionOf(reply), operations), (VersionOf(items.Current), items.Current.GetProperty("patch").GetArrayLength()));
+    }
+
+    [Fact]
+    public async Task Only_a_page_that_asks_for_versions_gets_a_splice()
+    {
+        await using var page = await site.ConnectAsync("ann");
+        await await SendAsync(page, 1, new string('a', 1000));
+        using var limit = new CancellationTokenSource(Eventually.Limit);
+        await using var items = page.StreamAsync<JsonElement>("ClusterActors.WatchVersions", "poster", _id, true, limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var plain = page.StreamAsync<JsonElement>("ClusterActors.Watch", "poster", _id, limit.Token).GetAsyncEnumerator(limit.Token);
+        Assert.True(await items.MoveNextAsync() && await plain.MoveNextAsync());
+
+        await await SendAsync(page, 2, "front");
+
+        do
+            Assert.True(await items.MoveNextAsync());
+        while (items.Current.GetProperty("patch").GetArrayLength() == 0);
+        Assert.Equal("""[{"op":"splice","path":"","at":0,"remove":0,"value":"front"}]""", items.Current.GetProperty("patch").GetRawText());
+        Assert.True(await plain.MoveNextAsync());
+        Assert.Equal("replace", plain.Current[0].GetProperty("op").GetString());
     }
 
     private static string ValueOf(JsonElement reply) => reply.GetProperty("value").GetString()!;
