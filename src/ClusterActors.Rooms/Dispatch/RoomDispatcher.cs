@@ -383,7 +383,9 @@ internal sealed class RoomDispatcher : IDisposable
         else if (RequestAnswers.SuspectKey(Loaded, request) is not { } key || Guard.MayRun(request, key))
         {
             _lastTurnWasDue = false;
-            _turns.Start(Loaded.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable));
+            var turn = Loaded.NewTurn(_mailbox.Dequeue(), request.Callers, Outbox.Durable);
+            turn.Readers = _watchers is not null && Loaded.Type.HasRules && turn.IsQuery ? _watchers.Readers : [];
+            _turns.Start(turn);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Protocol;
@@ -21,6 +22,9 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     /// <summary>Tells the room's actor that a failing call must not be tried again without an operator.</summary>
     public sealed record TooLate(RoomCourier Owner, OneWayCall Call) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
+    // A write contains all calls. One confirmation may wait for each this many, so the bytes written for a call do not grow with their number.
+    private const int CallsPerPostponed = 8;
+
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<long> _sending = [];
 
@@ -34,6 +38,13 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     // That actor had the alarm index wake it every few seconds for those calls.
     private readonly long _inheritedAt = room.Committed.Indexed?.Due ?? 0;
 
+    // The durable calls at the last search for calls that can start, and when to search again although those are the same.
+    private ImmutableArray<OneWayCall> _searched = [];
+    private HashSet<OneWayCall> _durable = [];
+    private long _searchAt;
+
+    private int _postponed;
+
     private bool MaySetAside => context.Options.MaxSendAttempts != int.MaxValue;
 
     /// <summary>Starts the deliveries that can start.</summary>
@@ -41,32 +52,26 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     public bool Continue()
     {
         var committed = room.Committed.Relations.Outgoing;
-        if (room.Relations.Outgoing.IsEmpty)
+        var outgoing = room.Relations.Outgoing;
+        if (outgoing.IsEmpty && _searched.IsEmpty)
             return !committed.IsEmpty;
-        var now = context.Node.Now;
-        var due = room.Relations.Heads.Where(call => call.RetryAt <= now).ToList();
-        _leaving.RemoveAll(position => !committed.Exists(call => !call.IsEnd && call.Position == position));
-        foreach (var call in due.Where(call => !_sending.Contains(call.Stream) && !_leaving.Exists(each => each.Stream == call.Stream)).Intersect(committed))
-        {
-            _sending.Add(call.Stream);
-            if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(context, call))
-                actor.Tell(new TooLate(this, call), ActorRefs.NoSender);
-            else
-                SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, now, null), failure: failure => new Ended(this, call, now, failure));
-        }
 
-        return due.Count > 0 || room.Relations.Outgoing != committed;
+        // This runs after each message to the room, and the search takes as long as there are calls.
+        var now = context.Node.Now;
+        if (committed != _searched || now >= _searchAt)
+            StartDue(committed, now);
+        return outgoing.IsEmpty ? !committed.IsEmpty : _sending.Count > 0 || outgoing != committed;
     }
 
     /// <summary>Removes a call that its target has handled. Any other gets another attempt, or is set aside.</summary>
-    /// <returns>Whether the record has changed.</returns>
+    /// <returns>Whether the record must be written.</returns>
     public bool End(Ended ended)
     {
         var (_, call, began, failure) = ended;
         if (!TryEndSending(call))
             return false;
         room.Relations = failure is null ? room.Relations.WithoutOutgoing(call) : AfterFailure(call, began, failure);
-        return true;
+        return failure is not null || !MayPostponeWrite(call);
     }
 
     /// <summary>Sets a call aside.</summary>
@@ -92,11 +97,56 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
         _ => failure is RoomException { Error: RoomError.Failed or RoomError.Refused or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle },
     };
 
+    private void StartDue(ImmutableArray<OneWayCall> committed, long now)
+    {
+        if (committed != _searched)
+        {
+            _durable = new(committed, ReferenceEqualityComparer.Instance);
+            _leaving.RemoveAll(position => !committed.Any(call => !call.IsEnd && call.Position == position));
+        }
+
+        (_searched, _searchAt) = (committed, long.MaxValue);
+        foreach (var call in room.Relations.Heads)
+        {
+            if (call.RetryAt > now)
+                _searchAt = Math.Min(_searchAt, call.RetryAt);
+            else if (_durable.Contains(call) && !IsLeaving(call.Stream) && _sending.Add(call.Stream))
+                Start(call, now);
+        }
+    }
+
+    private bool IsLeaving(long stream) => _leaving.Count > 0 && _leaving.Exists(each => each.Stream == stream);
+
+    private void Start(OneWayCall call, long now)
+    {
+        if (call.Failures > 0 && MaySetAside && NestedEffects.WouldRepeat(context, call))
+            actor.Tell(new TooLate(this, call), ActorRefs.NoSender);
+        else
+            SendAsync(call).PipeTo(actor, success: _ => new Ended(this, call, now, null), failure: failure => new Ended(this, call, now, failure));
+    }
+
+    /// <summary>Whether a confirmation can share a write with later ones. If a crash loses it, the target recognizes the repetition (R9).</summary>
+    private bool MayPostponeWrite(OneWayCall confirmed)
+    {
+        var hasSuccessor = room.Relations.Outgoing.Any(each => each.Stream == confirmed.Stream && !each.IsEnd);
+        if (hasSuccessor)
+            _searchAt = 0;
+        var mayPostpone = (hasSuccessor || _sending.Count > 0) && ++_postponed * CallsPerPostponed < room.Relations.Outgoing.Length;
+        if (!mayPostpone)
+            _postponed = 0;
+        return mayPostpone;
+    }
+
     /// <returns>Whether the call is still to be delivered. An operator may have deleted the room meanwhile.</returns>
     private bool TryEndSending(OneWayCall call)
     {
         _sending.Remove(call.Stream);
-        return room.Relations.Outgoing.Contains(call);
+        if (room.Relations.Outgoing.Contains(call))
+            return true;
+
+        // A correction of the clock may have replaced it with a copy, which can start now.
+        _searchAt = 0;
+        return false;
     }
 
     private RequestBody RequestOf(OneWayCall call)

@@ -35,13 +35,14 @@ internal sealed record Subscription(string ConnectionId, string? User, long Tick
 /// <remarks>
 /// A sender repeats a one-way call until it is confirmed, and the target recognizes a repetition by its position in the stream.
 /// Once the confirmation of the last call is durable, the sender ends the stream, and the target can forget it.
+/// Each call searches the calls or streams a few times. They are arrays, because that is ten times as fast as in an immutable list.
 /// </remarks>
 /// <param name="Outgoing">The one-way calls that are set aside, and then those to deliver, each in order.</param>
 /// <param name="Incoming">The streams of one-way calls from other rooms.</param>
 /// <param name="ForgottenUpTo">The latest end of a forgotten stream. An attempt that began before it may be a repetition.</param>
 /// <param name="Subscriptions">The subscriptions, oldest first.</param>
 internal sealed record RoomRelations(
-    ImmutableList<OneWayCall> Outgoing, ImmutableList<StreamPosition> Incoming, long ForgottenUpTo, ImmutableList<Subscription> Subscriptions)
+    ImmutableArray<OneWayCall> Outgoing, ImmutableArray<StreamPosition> Incoming, long ForgottenUpTo, ImmutableList<Subscription> Subscriptions)
     : IJsonOnDeserialized
 {
     public const int MaxOutgoing = 1000;
@@ -76,7 +77,7 @@ internal sealed record RoomRelations(
 
     /// <summary>Whether the room has work to do even if nothing calls it.</summary>
     [JsonIgnore]
-    public bool NeedsWake => !Subscriptions.IsEmpty || (!Outgoing.IsEmpty && Outgoing.Exists(call => !call.IsSetAside));
+    public bool NeedsWake => !Subscriptions.IsEmpty || (!Outgoing.IsEmpty && Outgoing.Any(call => !call.IsSetAside));
 
     /// <summary>The first call of each stream that is being delivered.</summary>
     [JsonIgnore]
@@ -84,7 +85,7 @@ internal sealed record RoomRelations(
 
     /// <summary>Whether anything would be lost if the record expired.</summary>
     [JsonIgnore]
-    public bool IsInUse => !Outgoing.IsEmpty || !Subscriptions.IsEmpty || Incoming.Exists(position => position.EndedAt == 0);
+    public bool IsInUse => !Outgoing.IsEmpty || !Subscriptions.IsEmpty || Incoming.Any(position => position.EndedAt == 0);
 
     public Subscription? FindSubscription(string connectionId) => Subscriptions.Find(each => each.ConnectionId == connectionId);
 
@@ -101,8 +102,10 @@ internal sealed record RoomRelations(
     /// <summary>Returns why a further one-way call does not fit, or <see langword="null"/>. Failing and working targets have separate limits.</summary>
     /// <param name="sent">The calls that the running turn has sent already.</param>
     /// <param name="added">The further call.</param>
-    public string? WhyFull(IEnumerable<OneWayCall> sent, OneWayCall added)
+    public string? WhyFull(IReadOnlyCollection<OneWayCall> sent, OneWayCall added)
     {
+        if (Outgoing.Count(call => !call.IsEnd) + sent.Count < MaxOutgoing && !Outgoing.Any(call => call.Failures > 0 || call.RetryAt != 0))
+            return null;
         var failed = Outgoing.Where(call => call is { IsEnd: false, Failures: > 0 } or { IsEnd: false, RetryAt: not 0 }).ToLookup(call => call.Target);
         var isStuck = failed.Contains(added.Target);
         var alike = Outgoing.Concat(sent).Where(call => !call.IsEnd && failed.Contains(call.Target) == isStuck);
@@ -126,7 +129,7 @@ internal sealed record RoomRelations(
     /// <summary>Whether a one-way call has taken effect; <see langword="null"/> if that is no longer known.</summary>
     /// <param name="call">The call.</param>
     /// <param name="sentAt">When its attempt began, in Unix milliseconds.</param>
-    public bool? HasReceived(CallPosition call, long sentAt) => Incoming.Find(each => each.Stream == call.Stream) is { } position
+    public bool? HasReceived(CallPosition call, long sentAt) => FindIncoming(call.Stream) is { } position
         ? position.Sequence >= call.Sequence
         : sentAt > ForgottenUpTo ? false : null;
 
@@ -135,18 +138,18 @@ internal sealed record RoomRelations(
 
     /// <summary>Whether this attempt of a one-way call, or a later one, is known to have failed.</summary>
     public bool HasFailed(CallPosition call, int attempt) =>
-        attempt > 0 && Incoming.Exists(each => each.Stream == call.Stream && each.Sequence == call.Sequence - 1 && each.FailedAttempt >= attempt);
+        attempt > 0 && FindIncoming(call.Stream) is { } position && position.Sequence == call.Sequence - 1 && position.FailedAttempt >= attempt;
 
     /// <summary>Returns the relations after an attempt has failed. A stream in which nothing has taken effect is forgotten like one that has ended.</summary>
     public RoomRelations WithFailedAttempt(CallPosition call, int attempt, long sentAt)
     {
-        var isOpen = Incoming.Exists(each => each.Stream == call.Stream && each.EndedAt == 0);
+        var isOpen = FindIncoming(call.Stream) is { EndedAt: 0 };
         return With(new StreamPosition(call.Stream, call.Sequence - 1, isOpen ? 0 : sentAt) { FailedAttempt = attempt });
     }
 
     /// <summary>Returns the relations after the sender of a stream has ended it. None of its calls runs afterwards, also if none has taken effect.</summary>
     public RoomRelations WithEnded(CallPosition last, long time) =>
-        With(new StreamPosition(last.Stream, Math.Max(last.Sequence, Incoming.Find(each => each.Stream == last.Stream)?.Sequence ?? 0), time));
+        With(new StreamPosition(last.Stream, Math.Max(last.Sequence, FindIncoming(last.Stream)?.Sequence ?? 0), time));
 
     public RoomRelations With(Subscription subscription) => this with { Subscriptions = Subscriptions.Add(subscription) };
 
@@ -159,15 +162,15 @@ internal sealed record RoomRelations(
     /// <summary>Appends a one-way call to the open stream to its target, or begins one.</summary>
     public RoomRelations WithOutgoing(OneWayCall call)
     {
-        var last = Outgoing.FindLast(each => each is { IsEnd: false, IsSetAside: false } && each.Target == call.Target);
+        var last = Outgoing.LastOrDefault(each => each is { IsEnd: false, IsSetAside: false } && each.Target == call.Target);
         return this with { Outgoing = Outgoing.Add(call with { Stream = last?.Stream ?? Random.Shared.NextInt64(), Sequence = (last?.Sequence ?? 0) + 1 }) };
     }
 
     /// <summary>Removes a call that its target has confirmed. If it was the last one of its stream, the stream's end takes its place.</summary>
     public RoomRelations WithoutOutgoing(OneWayCall call)
     {
-        var rest = Outgoing.Remove(call);
-        var isOpen = call.IsEnd || rest.Exists(each => each.Stream == call.Stream);
+        var rest = Outgoing is [var only] && only == call ? [] : Outgoing.Remove(call);
+        var isOpen = call.IsEnd || rest.Any(each => each.Stream == call.Stream);
         return this with { Outgoing = isOpen ? rest : rest.Add(new OneWayCall(call.Type, call.Id, "", [], call.Stream, call.Sequence)) };
     }
 
@@ -179,7 +182,7 @@ internal sealed record RoomRelations(
     public RoomRelations WithSetAside(OneWayCall call, OneWayCall aside)
     {
         var rest = WithoutOutgoing(call).Outgoing;
-        return this with { Outgoing = rest.Insert(rest.FindLastIndex(each => each.IsSetAside) + 1, Fitted(call, aside)) };
+        return this with { Outgoing = rest.Insert(rest.Count(each => each.IsSetAside), Fitted(call, aside)) };
     }
 
     /// <summary>Drops calls that are set aside, or appends them to their targets' streams. They keep their failures, so they get one attempt.</summary>
@@ -187,8 +190,8 @@ internal sealed record RoomRelations(
     /// <param name="repeatsEffects">Whether the nested calls of a call would take effect a second time, which needs a confirmation.</param>
     public (RoomRelations Relations, int Count) Resolved(Resolution resolution, Func<OneWayCall, bool> repeatsEffects)
     {
-        var calls = Outgoing.FindAll(call => resolution.Names(call) && (resolution.Drops || resolution.IsConfirmed || !repeatsEffects(call)));
-        var rest = calls.IsEmpty ? this : this with { Outgoing = Outgoing.RemoveRange(calls) };
+        var calls = Outgoing.Where(call => resolution.Names(call) && (resolution.Drops || resolution.IsConfirmed || !repeatsEffects(call))).ToList();
+        var rest = calls.Count == 0 ? this : this with { Outgoing = Outgoing.RemoveRange(calls) };
         var retried = resolution.Drops ? [] : calls.Select(call => (IsRenewed(call) ? call.Renewed() : call) with { IsSetAside = false });
         return (retried.Aggregate(rest, (all, call) => all.WithOutgoing(call)), calls.Count);
 
@@ -202,7 +205,7 @@ internal sealed record RoomRelations(
     /// <summary>Forgets the streams that ended long ago, and the oldest of too many.</summary>
     public RoomRelations Trimmed(long now)
     {
-        if (Incoming.IsEmpty)
+        if (Incoming.Length <= MaxEnded && !Incoming.Any(each => each.EndedAt != 0 && each.EndedAt < now - KeepEnded))
             return this;
         var ends = Incoming.Select(each => each.EndedAt).OrderDescending();
         var upTo = ends.Where((end, index) => index >= MaxEnded || end < now - KeepEnded).FirstOrDefault();
@@ -211,7 +214,21 @@ internal sealed record RoomRelations(
             : this with { Incoming = Incoming.RemoveAll(each => each.EndedAt != 0 && each.EndedAt <= upTo), ForgottenUpTo = Math.Max(ForgottenUpTo, upTo) };
     }
 
-    public byte[] ToJson() => JsonSerializer.SerializeToUtf8Bytes(this, Format);
+    /// <summary>Returns the size of the JSON if that is above a limit. Otherwise it may return any size up to the limit, which is faster.</summary>
+    public int BytesAbove(long limit)
+    {
+        // JSON needs at most six bytes for a character. The constants cover the names and numbers of each kind of item.
+        var most = 128 + (128 * Incoming.Length) + (Removed?.Sum(connection => 3 + (6 * connection.Length)) ?? 0);
+        foreach (var call in Outgoing)
+        {
+            var characters = call.Type.Length + call.Id.Length + call.Call.Length + (call.Problem?.Length ?? 0) + (call.Trace?.Parent.Length ?? 0);
+            var hasFailed = call is not { Failures: 0, RetryAt: 0, Origin: null, EffectsSince: 0, IsSetAside: false, Problem: null };
+            most += (hasFailed ? 400 : 160) + (6 * characters) + (call.Json.Length * 4 / 3);
+        }
+
+        most += Subscriptions.Sum(each => 96 + (6 * (each.ConnectionId.Length + (each.User?.Length ?? 0))));
+        return most <= limit ? most : JsonSerializer.SerializeToUtf8Bytes(this, Format).Length;
+    }
 
     void IJsonOnDeserialized.OnDeserialized()
     {
@@ -219,7 +236,20 @@ internal sealed record RoomRelations(
             throw new FormatException("A list contains null.");
     }
 
-    private RoomRelations With(StreamPosition position) => this with { Incoming = Incoming.RemoveAll(each => each.Stream == position.Stream).Add(position) };
+    private RoomRelations With(StreamPosition position) =>
+        this with { Incoming = IndexOfIncoming(position.Stream) is >= 0 and var index ? Incoming.SetItem(index, position) : Incoming.Add(position) };
+
+    private StreamPosition? FindIncoming(long stream) => IndexOfIncoming(stream) is >= 0 and var index ? Incoming[index] : null;
+
+    // The streams that are in use are usually the newest.
+    private int IndexOfIncoming(long stream)
+    {
+        var streams = Incoming.AsSpan();
+        var index = streams.Length - 1;
+        while (index >= 0 && streams[index].Stream != stream)
+            index--;
+        return index;
+    }
 
     private OneWayCall Fitted(OneWayCall before, OneWayCall failed) =>
         before.Problem is not null || Outgoing.Count(each => each.Problem is not null) < MaxProblems ? failed : failed with { Problem = null };

@@ -56,7 +56,7 @@ internal sealed record WorkDecision(WorkAction Action, string? Key)
             return (record, new WorkResult(count, count > 0 ? null : problem));
         var resolution = new Resolution(Action == WorkAction.Drop, Key);
         var (relations, calls) = record.Relations.Resolved(resolution, repeatsEffects);
-        if (relations.Outgoing.Find(resolution.Names) is { } left)
+        if (relations.Outgoing.FirstOrDefault(resolution.Names) is { } left)
             problem = $"The call {left.Key} was not retried. {OneWayCall.RepeatProblem} Use 'clusteractors rooms retry' to confirm that.";
         var names = record.Alarms.Keys.Where(name => record.Alarms[name].IsSetAside && (Key is null || Key == UnfinishedTurn.KeyOfAlarm(name))).ToList();
         var alarms = Action == WorkAction.Drop

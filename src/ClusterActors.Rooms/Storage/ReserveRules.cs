@@ -29,7 +29,7 @@ internal static class ReserveRules
         var appended = after.History.Last - before.History.Last;
         var trimmed = after.History.First - before.History.First;
         var addsRelations = after.Relations.Subscriptions.Count > before.Relations.Subscriptions.Count
-            || after.Relations.Outgoing.Count > before.Relations.Outgoing.Count;
+            || after.Relations.Outgoing.Length > before.Relations.Outgoing.Length;
         if ((after.IsEmpty && !(before.IsEmpty && addsRelations)) || trimmed > Math.Max(appended, 0))
             return ReserveUse.Full;
 

@@ -168,7 +168,10 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     /// <summary>Whether a view or a right may differ after it although the record is the same.</summary>
     /// <remarks>A view can show fields, members that are not stored, services and the time. A right can change outside the room.</remarks>
-    public bool MayChangeViews => !IsQuery || type.HasRules;
+    public bool MayChangeViews => !IsQuery || Access is { HasKeptReaders: false };
+
+    /// <summary>The users who watch with a right, if the room has rules. A query asks about them.</summary>
+    public string?[] Readers { get; set; } = [];
 
     public IServiceProvider Services => LazyInitializer.EnsureInitialized(ref _scope, context.Services.CreateScope).ServiceProvider;
 
@@ -373,6 +376,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 else
                     await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
                 Access?.CheckSubscribers();
+                Access?.CheckReadersAfterQuery();
                 State = _state.End();
                 CheckSizes();
             }
@@ -523,9 +527,10 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         if (!grows)
             return;
         var bytes = (State ?? Record.State ?? []).Length
-            + (Change(Record.Relations) is { IsInUse: true } relations ? relations.ToJson().Length : 0)
             + (Jobs.IsEmpty ? 0 : Jobs.Sum(job => job.Value.Bytes))
             + Record.History.RecentBytes + (_history?.Bytes ?? 0);
+        if (Change(Record.Relations) is { IsInUse: true } relations)
+            bytes += relations.BytesAbove(RoomRelations.MaxBytesWithState - bytes);
         if (bytes > RoomRelations.MaxBytesWithState)
             throw new RefusedException(
                 RoomStatus.TooLarge,

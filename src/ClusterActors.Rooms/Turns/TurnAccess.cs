@@ -22,6 +22,9 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
     /// <summary>Whether the turn has run no code of the room but its rules, so that nothing has changed.</summary>
     public bool HasOnlyAsked => turn.Kind == TurnKind.Call && (!HasAdmitted || turn.Request!.Body is CheckReaderRequest);
 
+    /// <summary>Whether the turn is a query after which all its <see cref="RoomTurn.Readers"/> may still read.</summary>
+    public bool HasKeptReaders { get; private set; }
+
     /// <summary>Throws unless the caller may make the turn's request, if it has one.</summary>
     public void CheckCaller()
     {
@@ -40,6 +43,9 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         HasAdmitted = true;
         return Topics.IsRight(topic) ? Granted : null;
     }
+
+    /// <summary>Asks whether a right has ended outside the room. Only then does a query need a turn that computes the views.</summary>
+    public void CheckReadersAfterQuery() => HasKeptReaders = turn.IsQuery && Array.TrueForAll(turn.Readers, user => WhyNotRead(user) is null);
 
     /// <summary>Ends the subscriptions that have lost their right, and addresses the turn's messages to the others.</summary>
     /// <remarks>

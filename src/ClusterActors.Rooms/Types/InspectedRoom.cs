@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Types;
 internal sealed record InspectedRoom(string Id, RoomRecord Record, object? State, string? Problem)
 {
     /// <summary>Whether the room was deleted or has never saved anything, and has no one-way calls.</summary>
-    public bool IsEmpty => Record.IsEmpty && Problem is null && Record.Relations.Outgoing.TrueForAll(call => call.IsEnd);
+    public bool IsEmpty => Record.IsEmpty && Problem is null && Record.Relations.Outgoing.All(call => call.IsEnd);
 
     public static InspectedRoom Of(string id, StoredRoom stored, RoomType? type)
     {

@@ -150,6 +150,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     private HistoryExtent _checkedHistory;
     private RoomVersion _latest = version;
     private long _shownCount;
+    private string?[]? _readers;
     private int _rights;
     private long _clock;
     private bool _hasNews;
@@ -157,6 +158,9 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     public bool IsEmpty => _feeds.Count == 0;
 
     public bool HasStaleViews => _stale.Count > 0;
+
+    /// <summary>The users about whose topics the room's rules decide.</summary>
+    public string?[] Readers => _readers ??= [.. _topics.Keys.Where(Topics.IsChecked).Select(Topics.ViewerOf).Distinct()];
 
     /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextCheck
@@ -315,6 +319,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         {
             _topics[name] = topic = new Topic(name);
             _rights += Topics.IsRight(name) ? 1 : 0;
+            _readers = null;
 
             // The topic may have been watched before, and has missed the turns since then.
             foreach (var (_, views, _, _) in _unsaved)
@@ -337,6 +342,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
             {
                 _stale.Remove(watch.Topic.Name);
                 _rights -= Topics.IsRight(watch.Topic.Name) ? 1 : 0;
+                _readers = null;
             }
         }
     }

@@ -27,7 +27,7 @@ internal sealed class Leftovers(World world)
             let record = _records.GetValueOrDefault(room) ?? RoomRecord.Empty
             where !record.Relations.Outgoing.IsEmpty || !record.Jobs.IsEmpty || !record.History.Garbage.IsEmpty
                 || record.Alarms.Values.Any(alarm => alarm.IsSetAside || !CatchUp.IsBeyondTheRun(alarm.Due))
-                || (!mayHaveOpenStreams && record.Relations.Incoming.Exists(stream => stream.EndedAt == 0))
+                || (!mayHaveOpenStreams && record.Relations.Incoming.Any(stream => stream.EndedAt == 0))
             select $"the record of {room}{RecordText.Of(record)}";
     }
 

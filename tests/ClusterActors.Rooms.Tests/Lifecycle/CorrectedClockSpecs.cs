@@ -180,7 +180,7 @@ public class CorrectedClockSpecs
         Assert.Same(corrected, ClockCorrection.Apply(corrected, now: 1, _ => 0));
     }
 
-    private static bool HasFailed(RoomRecord record) => record.Relations.Outgoing.Exists(call => call.Failures > 0)
+    private static bool HasFailed(RoomRecord record) => record.Relations.Outgoing.Any(call => call.Failures > 0)
         || record.Alarms.Values.Any(alarm => alarm.Failures > 0)
         || record.Jobs.Values.Any(job => job.Failures > 0);
 

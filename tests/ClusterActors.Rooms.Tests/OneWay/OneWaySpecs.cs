@@ -112,7 +112,7 @@ public sealed class OneWaySpecs : IAsyncLifetime
             await Eventually.HoldsAsync(() => Volatile.Read(ref left) < 0, "a write is lost");
         }
 
-        Assert.Equal((1, isDelivered), (RelationsOf(store, "a").Outgoing.Count, RelationsOf(store, "b").IsInUse));
+        Assert.Equal((1, isDelivered), (RelationsOf(store, "a").Outgoing.Length, RelationsOf(store, "b").IsInUse));
         await using var second = new RoomHarness(store, clock: new LaterClock(), script: _script).WithKeeper();
 
         await Eventually.HoldsAsync(() => !RelationsOf(store, "a").IsInUse && !RelationsOf(store, "b").IsInUse, "the stream has ended");
