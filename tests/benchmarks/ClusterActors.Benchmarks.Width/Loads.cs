@@ -12,7 +12,6 @@ namespace ClusterActors.Benchmarks.Width;
 internal sealed class Loads(IServiceProvider services, int port)
 {
     private const int UsualKilobytes = 50;
-    private const int ConnectingPages = 50;
 
     private readonly IRooms _rooms = services.GetRequiredService<IRooms>();
     private long _bytes;
@@ -42,7 +41,7 @@ internal sealed class Loads(IServiceProvider services, int port)
     public async Task<Load> ListAsync(int boards)
     {
         var prefix = NewId();
-        await Parallel.ForAsync(0, boards, async (index, cancel) => await _rooms.Get<BoardRoom>($"{prefix}-{index}").CallAsync(new Fill(UsualKilobytes), cancel));
+        await RepeatAsync(boards, index => _rooms.Get<BoardRoom>($"{prefix}-{index}").CallAsync(new Fill(UsualKilobytes)));
         return new(async () => Check((await _rooms.ListAsync<BoardRoom, Board>(prefix, limit: 10)).Rooms.Count == 10));
     }
 
@@ -56,7 +55,8 @@ internal sealed class Loads(IServiceProvider services, int port)
     public Task<Load> PutAsync(int kilobytes)
     {
         var (store, key, board) = (services.GetRequiredService<IFleetStore>(), NewId(), new Board([.. Card.Many(kilobytes)]));
-        return Task.FromResult(new Load(() => store.PutAsync(key, JsonSerializer.SerializeToUtf8Bytes(board = board.Voted(), JsonSerializerOptions.Web), null)));
+        byte[] NextJson() => JsonSerializer.SerializeToUtf8Bytes(board = board.Voted(), JsonSerializerOptions.Web);
+        return Task.FromResult(new Load(() => store.PutAsync(key, NextJson(), lifetime: null)));
     }
 
     public async Task<Load> AppendAsync(int kilobytes)
@@ -86,7 +86,7 @@ internal sealed class Loads(IServiceProvider services, int port)
     public async Task<Load> WatchingPagesAsync(int count)
     {
         var room = await FilledAsync<BoardRoom>(UsualKilobytes);
-        var end = await OpenAsync(count, Watch("ClusterActors.Watch", "board", room.Id));
+        var end = await OpenAsync(count, Watch("board", room.Id));
         return new(() => Arrivals.AfterAsync(count, () => room.CallAsync(new Vote()))) { End = end };
     }
 
@@ -106,15 +106,18 @@ internal sealed class Loads(IServiceProvider services, int port)
     public async Task<Load> TypeAsync(int kilobytes, bool isAtEnd)
     {
         var room = await FilledAsync<TextRoom>(kilobytes);
-        var end = await OpenAsync(1, Watch("ClusterActors.Watch", "text", room.Id));
+        var end = await OpenAsync(1, Watch("text", room.Id));
         return new(() => Arrivals.AfterAsync(1, () => room.CallAsync(new TypeLetter(isAtEnd)))) { Bytes = () => Interlocked.Read(ref _bytes), End = end };
     }
 
     public Task<Load> SendAsync(int senders, int targets, int each)
     {
-        var (spread, count) = (new Spread(NewId(), targets, each), senders * targets * each);
-        var rooms = Enumerable.Range(0, senders).Select(_ => _rooms.Get<CounterRoom>(NewId())).ToList();
-        return Task.FromResult(new Load(() => Arrivals.AfterAsync(count, () => Task.WhenAll(rooms.Select(room => room.CallAsync(spread)))), count));
+        var (spread, count, runs) = (new Spread(NewId(), targets, each), senders * targets * each, 0);
+        var rooms = Enumerable.Range(0, Math.Max(senders, 2)).Select(_ => _rooms.Get<CounterRoom>(NewId())).Chunk(senders).ToList();
+
+        // A single sender takes turns with another, because the last confirmations of its previous run still count towards its limit.
+        Task SpreadAsync() => Task.WhenAll(rooms[runs++ % rooms.Count].Select(room => room.CallAsync(spread)));
+        return Task.FromResult(new Load(() => Arrivals.AfterAsync(count, SpreadAsync), count));
     }
 
     public async Task<Load> AlarmAsync(int alarms)
@@ -136,7 +139,7 @@ internal sealed class Loads(IServiceProvider services, int port)
     public async Task<Load> KeyAsync(int keys)
     {
         var room = _rooms.Get<CounterRoom>(NewId());
-        await Parallel.ForAsync(0, keys, new ParallelOptions { MaxDegreeOfParallelism = 200 }, async (_, cancel) => await room.CallOnceAsync(new Add(), NewId(), cancel));
+        await RepeatAsync(keys, _ => room.CallOnceAsync(new Add(), NewId()));
         return new(() => keys == 0 ? room.CallAsync(new Add()) : room.CallOnceAsync(new Add(), NewId()));
     }
 
@@ -166,7 +169,12 @@ internal sealed class Loads(IServiceProvider services, int port)
 
     private static string NewId() => Guid.NewGuid().ToString("N")[..12];
 
-    private static byte[] Watch(string target, params object[] arguments) => HubClient.Encode(new { type = 4, invocationId = "1", target, arguments });
+    private static Task RepeatAsync(int count, Func<int, Task> step) =>
+        Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = 100 }, (index, _) => new(step(index)));
+
+    private static byte[] Watch(string type, string id) => Stream("ClusterActors.WatchVersions", type, id, true);
+
+    private static byte[] Stream(string target, params object[] arguments) => HubClient.Encode(new { type = 4, invocationId = "1", target, arguments });
 
     private static void Check(bool isRight)
     {
@@ -222,10 +230,10 @@ internal sealed class Loads(IServiceProvider services, int port)
     private async Task<Func<Task>> OpenAsync(int count, byte[] first)
     {
         var pages = await HubClients.ConnectAsync([port], count);
-        await Parallel.ForEachAsync(pages, new ParallelOptions { MaxDegreeOfParallelism = ConnectingPages }, async (page, _) =>
+        await RepeatAsync(count, async index =>
         {
-            await page.SendAsync(first);
-            await page.ReceiveAsync();
+            await pages[index].SendAsync(first);
+            await pages[index].ReceiveAsync();
         });
         pages.ForEach(page => _ = ListenAsync(page));
         return Closing(pages);

@@ -40,7 +40,8 @@ internal sealed class Meter(int turns, int? database)
             var costs = $"{Median(pairs.Select(pair => pair.Feature)):N1} against {Median(pairs.Select(pair => pair.Floor)):N1}";
             var subject = row.Subject.Replace("#", $"{size:N0}", StringComparison.Ordinal);
             var goal = row.Goal is null ? "none" : $"<= {row.Goal}x";
-            Console.WriteLine($"{row.Name}: {subject}, {costs} {(feature.Bytes is null ? "us" : "B")}|{ratio:F2}x|{goal}|{(ratio > row.Goal ? "missed" : "met")}");
+            var verdict = ratio > row.Goal ? "missed" : "met";
+            Console.WriteLine($"{row.Name}: {subject}, {costs} {(feature.Bytes is null ? "us" : "B")}|{ratio:F2}x|{goal}|{verdict}");
         }
     }
 

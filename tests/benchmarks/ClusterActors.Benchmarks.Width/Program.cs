@@ -15,6 +15,9 @@ builder.WebHost.UseUrls("http://127.0.0.1:0");
 builder.Services.AddSignalR().AddClusterActors().Services
     .AddRoom<BoardRoom>().AddRoom<ExistingBoardRoom>().AddRoom<GuardedBoardRoom>().AddRoom<MutableBoardRoom>().AddRoom<TextRoom>()
     .AddRoom<CounterRoom>().AddRoom<PresenceRoom>().AddRoomJob<Chore>().AddRoomProjection<ProjectedBoardRoom, BoardRows>();
+
+// Otherwise the row send-from-many would mostly wait for the retries of refused calls.
+builder.Services.Configure<RoomOptions>(options => options.MailboxSize = 10_000);
 if (builder.Configuration["postgresql"] is { } database)
     builder.Services.AddClusterActorsPostgreSql(database);
 
@@ -35,7 +38,7 @@ if (chosen.Except(rows.Select(row => row.Name)).FirstOrDefault() is { } unknown)
     return 2;
 }
 
-var meter = new Meter(app.Configuration.GetValue("turns", 5), app.Configuration.GetValue<int?>("database-process"));
+var meter = new Meter(app.Configuration.GetValue("turns", 3), app.Configuration.GetValue<int?>("database-process"));
 foreach (var row in rows.Where(row => chosen.Length == 0 || chosen.Contains(row.Name)))
     await meter.CompareAsync(row);
 await app.StopAsync();

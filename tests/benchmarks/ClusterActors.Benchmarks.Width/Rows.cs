@@ -25,7 +25,8 @@ internal static class Rows
 
         new("save", "one card of a board of # KB / its JSON put into the fleet store", [40, 400], loads.SaveAsync<BoardRoom>, loads.PutAsync),
         new("save-mutable", "one card of a mutable board of # KB / the same put", [40, 400], loads.SaveAsync<MutableBoardRoom>, loads.PutAsync),
-        new("projection", "one card of a board of # KB with a projection / without", [40, 400], loads.SaveAsync<ProjectedBoardRoom>, loads.SaveAsync<BoardRoom>),
+        new("projection", "one card of a board of # KB with a projection / without", [40, 400],
+            loads.SaveAsync<ProjectedBoardRoom>, loads.SaveAsync<BoardRoom>),
         new("history-line", "a history line beside # KB / beside 2 KB", [40, 400], loads.AppendAsync, _ => loads.AppendAsync(2)),
         new("history-read", "the last 50 of # history lines / of 50", [1000, 10_000], loads.ReadHistoryAsync, _ => loads.ReadHistoryAsync(50)),
 
