@@ -50,8 +50,11 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
         return copy.WrittenMemory;
     }
 
-    private static bool IsFloatingPoint(Type type) =>
-        (Nullable.GetUnderlyingType(type) ?? type) is var kind && (kind == typeof(double) || kind == typeof(float));
+    // A nullable struct and an option of F# have the JSON of their value.
+    private static Type ValueTypeOf(Type type) =>
+        Nullable.GetUnderlyingType(type) is not null || JsonParts.IsOption(type) ? ValueTypeOf(type.GenericTypeArguments[0]) : type;
+
+    private static bool IsFloatingPoint(Type type) => ValueTypeOf(type) is var kind && (kind == typeof(double) || kind == typeof(float));
 
     private static bool IsTag(JsonElement json, object? discriminator) => (json.ValueKind, discriminator) switch
     {
@@ -101,7 +104,7 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
     {
         if (json.ValueKind is JsonValueKind.Object or JsonValueKind.Array)
         {
-            var contract = input.GetTypeInfo(Nullable.GetUnderlyingType(type) ?? type);
+            var contract = input.GetTypeInfo(ValueTypeOf(type));
             return json.ValueKind == JsonValueKind.Object ? CopyObject(json, contract, writer) : CopyArray(json, contract.ElementType ?? Opaque, writer);
         }
 

@@ -8,6 +8,7 @@ using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Protocol;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
@@ -122,12 +123,12 @@ internal sealed class InputReader
             : unchecked((ulong)Convert.ToInt64(flags, CultureInfo.InvariantCulture));
     }
 
-    private static InputFault? FindFaultInLeaf(object? value) => value switch
+    private static InputFault? FindFaultInLeaf(object? value) => FSharpValues.Unwrap(value) switch
     {
         double number when !double.IsFinite(number) => new("", "The number must be finite."),
         float number => FindFaultInLeaf((double)number),
         Half number => FindFaultInLeaf((double)number),
-        Enum name when !IsDefined(name) => new("", $"{value} is not a value of {value.GetType().Name}."),
+        Enum name when !IsDefined(name) => new("", $"{name} is not a value of {name.GetType().Name}."),
         _ => null,
     };
 
@@ -156,6 +157,8 @@ internal sealed class InputReader
     /// <summary>Finds what the serializer lets through: nulls in collections and generic types, NaN, and undefined values of enums.</summary>
     private InputFault? FindFault(object? value, AnnotatedType type)
     {
+        if (JsonParts.IsOption(type.Underlying))
+            return FindFault(FSharpValues.Unwrap(value), type.Arguments[0] with { IsNullable = true });
         if (value is null)
             return type.IsNullable ? null : new("", "The value must not be null or missing.");
 
@@ -165,7 +168,7 @@ internal sealed class InputReader
         return (contract.Kind, value) switch
         {
             (JsonTypeInfoKind.Object, _) => FindFaultInMembers(value, contract.PolymorphismOptions is null ? type : type.As(value.GetType())),
-            (JsonTypeInfoKind.Dictionary, IDictionary entries) =>
+            (JsonTypeInfoKind.Dictionary, _) when FSharpValues.AsDictionary(value) is { } entries =>
                 FindFaultInItems(entries.Keys, AnnotatedType.Of(contract.KeyType!, mayBeNull: false))
                 ?? FindFaultInItems(entries.Values, type.ItemOf(contract.ElementType!)),
             (JsonTypeInfoKind.Enumerable, IEnumerable items) => FindFaultInItems(items, type.ItemOf(contract.ElementType!)),

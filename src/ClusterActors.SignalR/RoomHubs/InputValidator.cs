@@ -52,7 +52,7 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         && (kind.IsEnum || kind == typeof(string) || kind == typeof(byte[]) || (RoomContracts.IsFramework(kind) && kind.IsValueType && !kind.IsGenericType));
 
     private static object? ValueOf(MemberInfo member, object owner) =>
-        member is FieldInfo field ? field.GetValue(owner) : ((PropertyInfo)member).GetValue(owner);
+        FSharpValues.Unwrap(member is FieldInfo field ? field.GetValue(owner) : ((PropertyInfo)member).GetValue(owner));
 
     private static MemberInfo? StorageOf(MemberInfo member) =>
         RoomContracts.FieldOf(member) ?? (member is PropertyInfo { CanWrite: true } || RoomContracts.IsFramework(member.DeclaringType!) ? member : null);
@@ -123,6 +123,7 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
 
     private InputFault? FindFault(object? value, Visit visit)
     {
+        value = FSharpValues.Unwrap(value);
         if (value is null || _plans.GetOrAdd(value.GetType(), static (type, self) => self.PlanOf(type), this) is not { } plan || !visit.Seen.Add(value))
             return null;
         RuntimeHelpers.EnsureSufficientExecutionStack();

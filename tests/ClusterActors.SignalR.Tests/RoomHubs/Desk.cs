@@ -7,6 +7,8 @@ using ClusterActors.Rooms;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
+using Microsoft.FSharp.Collections;
+using Microsoft.FSharp.Core;
 
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
@@ -87,7 +89,13 @@ public sealed class Desk() : RoomHubSite(AddRooms, app => app.MapRoomHub("/rooms
         Dictionary<string, Rating[]>? Ratings,
         Review? Review,
         Period? Period,
-        (int Rank, Rating Rating)? Ranked) : IRoomQuery<Form>;
+        (int Rank, Rating Rating)? Ranked,
+        FSharpOption<string[]>? Notes,
+        FSharpOption<Card>? Greeting,
+        FSharpOption<Rating>? Vote,
+        [Range(1, 5)] FSharpOption<int>? Grade,
+        FSharpValueOption<float>[]? Weights,
+        FSharpMap<string, float>? Prices) : IRoomQuery<Form>;
 
     /// <summary>Its property creates objects without end, as in libraries for geometry.</summary>
     public sealed class Area

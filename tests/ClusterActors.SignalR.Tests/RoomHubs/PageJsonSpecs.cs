@@ -47,6 +47,9 @@ public sealed class PageJsonSpecs(Desk desk) : IClassFixture<Desk>
     [InlineData("""{"hours":{"Monday":8},"alerts":5,"day":"Friday"}""")]
     [InlineData("""{"complaint":{}}""", """{"complaint":{"isUrgent":false}}""")]
     [InlineData("""{"ratings":{"a":[{"stars":5,"text":"top"}]},"review":{"stars":1},"period":{"from":1,"to":2}}""")]
+    [InlineData("""{"notes":["a"],"vote":{"stars":5},"grade":3,"prices":{"tea":2}}""")]
+    [InlineData("""{"weights":[1,null,1e+30]}""")]
+    [InlineData("""{"greeting":{"name":"Bo","caption":"Dear Bo"}}""")]
     public async Task A_valid_input_reaches_the_room(string input, string? expected = null)
     {
         await using var ann = await desk.ConnectAsync("ann");
@@ -76,6 +79,11 @@ public sealed class PageJsonSpecs(Desk desk) : IClassFixture<Desk>
     [InlineData("""{"review":{"stars":0}}""", "at $.review.stars.")]
     [InlineData("""{"period":{"from":2,"to":1}}""", "at $.period. It ends before it begins.")]
     [InlineData("""{"ranked":{"item1":1,"item2":{"stars":0}}}""", "at $.ranked.item2.stars.")]
+    [InlineData("""{"notes":[null]}""", "at $.notes[*]. The value must not be null")]
+    [InlineData("""{"weights":[1e39]}""", "at $.weights[*]. The number must be finite.")]
+    [InlineData("""{"prices":{"tea":1e39}}""", "at $.prices[*]. The number must be finite.")]
+    [InlineData("""{"vote":{"stars":6}}""", "at $.vote.stars.")]
+    [InlineData("""{"grade":6}""", "at $.grade.")]
     [InlineData("6", "at $.stars.", "Rate")]
     public async Task An_input_that_may_have_changed_or_breaks_a_declared_rule_is_refused(string input, string reason, string call = "Form")
     {
