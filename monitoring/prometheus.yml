@@ -13,7 +13,7 @@ scrape_configs:
   # List each instance, and not the load balancer. On a platform, use its service discovery, so that a replaced instance leaves the list.
   - job_name: cluster-actors-shop
     static_configs:
-      - targets: ["127.0.0.1:5001", "127.0.0.1:5002"]
+      - targets: ["shop-1:9464", "shop-2:9464"]
 
   - job_name: cluster-actors
     static_configs:
