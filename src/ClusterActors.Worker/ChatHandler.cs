@@ -99,6 +99,10 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
     {
         "room" or "name" when string.IsNullOrWhiteSpace(value) || value.Length > MaxNameLength || value.Any(char.IsControl) =>
             $"{name} {Wording.Quote(value)} must have 1-{MaxNameLength} characters, and no control characters",
+
+        // Such a group holds the subscribers of a stored room, or the connections of a hub.
+        "room" when value.StartsWith("$rooms/", StringComparison.Ordinal) || value.StartsWith("$hubs", StringComparison.Ordinal) =>
+            $"room {Wording.Quote(value)} must not begin with $rooms/ or $hubs",
         "id" when !LeaseToken.IsValid(value) => $"id {Wording.Quote(value)} must be 1-{LeaseToken.MaxLength} characters of A-Z a-z 0-9 _ -",
         "text" when value.Length is 0 or > MaxTextLength => $"text has {value.Length} characters; it must have 1-{MaxTextLength}",
         _ => null,

@@ -67,6 +67,8 @@ public class ChatHandlerSpecs
     [InlineData("hello", "event=refused&msg='hello' is not name%3Dvalue")]
     [InlineData("op=enter&name=Ann", "event=refused&msg=unknown request; expected op%3Denter%26room%3DR%26name%3DN, op%3Dsay%26text%3DT or op%3Dleave")]
     [InlineData("op=enter&room= &name=Ann", "event=refused&msg=room ' ' must have 1-40 characters, and no control characters")]
+    [InlineData("op=enter&room=$rooms/table/7&name=Ann", "event=refused&msg=room '$rooms/table/7' must not begin with $rooms/ or $hubs")]
+    [InlineData("op=enter&room=$hubs/shop&name=Ann", "event=refused&msg=room '$hubs/shop' must not begin with $rooms/ or $hubs")]
     [InlineData("op=say&id=a b&text=hi", "event=refused&id=a b&msg=id 'a b' must be 1-64 characters of A-Z a-z 0-9 _ -")]
     [InlineData("op=say&text=", "event=refused&msg=text has 0 characters; it must have 1-2000")]
     public void An_invalid_message_is_refused_with_the_expected_format(string message, string answer)
