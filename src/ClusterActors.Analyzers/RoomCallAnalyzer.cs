@@ -61,8 +61,6 @@ internal sealed class RoomCallAnalyzer : DiagnosticAnalyzer
     /// <summary>Lists the calls that a room handles, by the rules of <c>RoomHandler</c> in the runtime.</summary>
     private static IEnumerable<ITypeSymbol> CallsOf(ITypeSymbol room)
     {
-        foreach (var handle in room.AllInterfaces.Where(type => Is(type, "ClusterActors.Rooms.IHandle")))
-            yield return handle.TypeArguments[0];
         for (var type = room; type is not null; type = type.BaseType)
         {
             foreach (var method in type.GetMembers().OfType<IMethodSymbol>().Where(IsHandler))

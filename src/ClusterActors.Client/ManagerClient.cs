@@ -171,34 +171,6 @@ public sealed class ManagerClient : IAsyncDisposable
             node, new ServerCommand.ListClients(which, before, most), null, by, static (answer, _) => Replies.ReadClients(answer), cancellation);
     }
 
-    /// <summary>Disconnects clients of a worker (action 13). WebSocket clients receive close code 1008 and the reason.</summary>
-    /// <param name="node">Node id of the worker, 1-128 bytes without control characters.</param>
-    /// <param name="which">Selects clients. It must have an id, an address or a user.</param>
-    /// <param name="reason">The close reason, 1-123 bytes without control characters. The default names an operator as the
-    /// cause.</param>
-    /// <param name="by">The caller's name for the audit log, 1-128 bytes without control characters.</param>
-    /// <param name="cancellation">Cancels the wait. The clients may still be disconnected.</param>
-    /// <returns>The result, with the number of clients in <see cref="CommandOutcome.Closed"/>.</returns>
-    /// <exception cref="ArgumentException">A string is invalid, or the filter is empty.</exception>
-    /// <exception cref="ManagerUnreachableException">No manager accepted the command.</exception>
-    /// <exception cref="CommandUncertainException">The command was sent, but no reply arrived.</exception>
-    /// <exception cref="RequestRefusedException">
-    /// The manager or the worker refused, with <see cref="FailureCode.UnknownClient"/> if no client matches, or with
-    /// <see cref="FailureCode.UnknownAction"/> if either is too old.
-    /// </exception>
-    /// <exception cref="InvalidOperationException">Another request is in flight.</exception>
-    internal Task<CommandOutcome> DisconnectAsync(
-        string node, ClientFilter which, string? reason = null, string? by = null, CancellationToken cancellation = default)
-    {
-        ArgumentNullException.ThrowIfNull(which);
-        CheckFilter(which);
-        if (which == ClientFilter.All)
-            throw new ArgumentException("Select clients by id, address or user.", nameof(which));
-        if (reason is not null && !ServerCommand.Disconnect.IsReason(reason))
-            throw new ArgumentException($"A reason must have 1-{ServerCommand.Disconnect.MaxReasonBytes} bytes and no control characters.", nameof(reason));
-        return CommandAsync(node, new ServerCommand.Disconnect(which, reason), by: by, cancellation: cancellation);
-    }
-
     /// <summary>Makes a server the leader (action 6).</summary>
     /// <remarks>
     /// If you send this to that server itself, it also works without a leader. The server then starts an election.

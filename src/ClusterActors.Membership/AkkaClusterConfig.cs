@@ -161,11 +161,6 @@ internal static class AkkaClusterConfig
         akka.remote.dot-netty.tcp.transport-class = "{typeof(FleetTransport).AssemblyQualifiedName}"
         """;
 
-    /// <summary>
-    /// Builds a member's configuration. With authentication, the actor system's setup also needs a <see cref="FleetTls"/>.
-    /// </summary>
-    public static Config Of(NodeSettings settings) => IdentityOf(settings).WithFallback(Defaults());
-
     /// <summary>The settings of every member.</summary>
     public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
 

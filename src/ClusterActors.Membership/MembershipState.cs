@@ -157,8 +157,6 @@ internal sealed record MemberTable
 
     private long NextOrder { get; init; }
 
-    public int Count => Members.Count;
-
     /// <summary>
     /// The addresses that can serve as seed nodes. Members that are up come first, then the order of discovery.
     /// </summary>

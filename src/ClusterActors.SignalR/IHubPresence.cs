@@ -39,8 +39,7 @@ public interface IHubPresence<THub>
     /// <exception cref="InvalidOperationException">
     /// The group has more than 1,000 members on one worker, 10,000 changes are unread, or this worker already watches 10,000 groups.
     /// </exception>
-    IAsyncEnumerable<PresenceChange> WatchAsync(string groupName, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement WatchAsync.");
+    IAsyncEnumerable<PresenceChange> WatchAsync(string groupName, CancellationToken cancellation = default);
 }
 
 /// <summary>Queries the fleet's groups under the names of one hub.</summary>

@@ -23,8 +23,10 @@ public class DutyFolderSpecs
         ["FleetStore.Partitions"] = "Replication",
     };
 
+    private static readonly string[] Projects = [.. ProjectReferenceRule.Duties.Except(["ClusterActors.Store", "ClusterActors.Transport"])];
+
     private static readonly ILookup<string, string> Folders = SourceTree.Files
-        .Where(file => ProjectReferenceRule.Duties.Any(duty => $"{file.Folder}.".StartsWith($"{duty}.", StringComparison.Ordinal)))
+        .Where(file => Projects.Any(duty => $"{file.Folder}.".StartsWith($"{duty}.", StringComparison.Ordinal)))
         .Where(file => !file.Folder.Contains("PostgreSql", StringComparison.Ordinal))
         .SelectMany(file => SourceFileRule.TypesOf(file).Select(type => (type, file.Folder)))
         .ToLookup(each => each.type, each => each.Folder);

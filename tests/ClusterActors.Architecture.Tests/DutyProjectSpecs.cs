@@ -18,7 +18,7 @@ public partial class DutyProjectSpecs
         var all = SourceTree.Projects.ToDictionary(project => project.Name);
 
         Assert.Contains(duty, all[Package].Projects);
-        Assert.Empty(all[duty].Packages.Except(all[Package].Packages).Except(all["ClusterActors.Transport"].Packages));
+        Assert.Empty(all[duty].Packages.Except(all[Package].Packages));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public class AkkaClusterConfigSpecs
     [InlineData("::", "host=10.0.0.7", "security.insecure=on")]
     public void The_Akka_port_binds_to_the_same_address_as_the_cluster_port(string address, params string[] sets)
     {
-        var tcp = AkkaClusterConfig.Of(Loading.Sets([.. sets.Where(set => set.Contains('=', StringComparison.Ordinal))])).GetConfig("akka.remote.dot-netty.tcp");
+        var tcp = MemberConfig.Of(Loading.Sets([.. sets.Where(set => set.Contains('=', StringComparison.Ordinal))])).GetConfig("akka.remote.dot-netty.tcp");
 
         Assert.Equal(System.Net.Sockets.Socket.OSSupportsIPv6 || address != "::" ? address : "0.0.0.0", tcp.GetString("hostname"));
         Assert.Equal(9393, tcp.GetInt("port"));
@@ -24,14 +24,14 @@ public class AkkaClusterConfigSpecs
         using var files = new TemporaryFiles();
         var settings = Loading.Sets($"security.secretFile=\"{files.Write("secret", "sixteen bytes and more")}\"", $"security.insecure={insecure}");
 
-        Assert.Equal(prove, AkkaClusterConfig.Of(settings).HasPath("akka.remote.dot-netty.tcp.transport-class"));
-        Assert.False(AkkaClusterConfig.Of(Loading.Sets()).HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.Equal(prove, MemberConfig.Of(settings).HasPath("akka.remote.dot-netty.tcp.transport-class"));
+        Assert.False(MemberConfig.Of(Loading.Sets()).HasPath("akka.remote.dot-netty.tcp.transport-class"));
     }
 
     [Fact]
     public void The_host_setting_is_the_public_hostname() => Assert.Equal(
         "box.example.org",
-        AkkaClusterConfig.Of(Loading.Sets("host=box.example.org", "akkaPort=0")).GetString("akka.remote.dot-netty.tcp.public-hostname"));
+        MemberConfig.Of(Loading.Sets("host=box.example.org", "akkaPort=0")).GetString("akka.remote.dot-netty.tcp.public-hostname"));
 
     [Theory]
     [InlineData(true, "node=a")]
@@ -47,7 +47,7 @@ public class AkkaClusterConfigSpecs
     [Fact]
     public void A_member_carries_its_node_id_and_its_role()
     {
-        var roles = AkkaClusterConfig.Of(Loading.Sets("node=a:1", "clustersRole=2")).GetStringList("akka.cluster.roles");
+        var roles = MemberConfig.Of(Loading.Sets("node=a:1", "clustersRole=2")).GetStringList("akka.cluster.roles");
 
         Assert.Equal(["node:a:1", "role:2"], roles);
         Assert.Equal("a:1", AkkaClusterConfig.NodeOf(roles));
@@ -59,7 +59,7 @@ public class AkkaClusterConfigSpecs
     [Fact]
     public void The_split_brain_resolver_keeps_the_majority_regardless_of_roles()
     {
-        var cluster = AkkaClusterConfig.Of(Loading.Sets()).GetConfig("akka.cluster");
+        var cluster = MemberConfig.Of(Loading.Sets()).GetConfig("akka.cluster");
 
         Assert.Equal("Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster", cluster.GetString("downing-provider-class"));
         Assert.Equal("keep-majority", cluster.GetString("split-brain-resolver.active-strategy"));

@@ -61,7 +61,7 @@ public sealed class ClusterDispatcherSpecs : IAsyncLifetime
             }
             """)
             .WithFallback(AkkaClusterConfig.WithoutUsersCode())
-            .WithFallback(AkkaClusterConfig.Of(Loading.Sets($"node={node}", "akkaPort=0")))
+            .WithFallback(MemberConfig.Of(Loading.Sets($"node={node}", "akkaPort=0")))
             .WithFallback(SleepingDispatcher.Settings(lease: TimeSpan.FromHours(1)))
             .WithFallback(NodeAkka.Defaults));
 }

@@ -61,6 +61,6 @@ public class MemberTableSpecs
     public void An_unknown_member_is_neither_marked_nor_removed()
     {
         Assert.Equal(Two.SeedAddresses, Two.Mark("x#1", isReachable: false).Remove("x#1").SeedAddresses);
-        Assert.Equal(2, Two.Count);
+        Assert.Equal(2, Two.SeedAddresses.Count);
     }
 }

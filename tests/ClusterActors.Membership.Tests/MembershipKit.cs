@@ -95,6 +95,6 @@ public abstract class MembershipKit : ActorKit
 
     internal static Config ConfigOf(string node) => Fast
         .WithFallback(ConfigurationFactory.ParseString("akka.coordinated-shutdown { exit-clr = off, run-by-clr-shutdown-hook = off, run-by-actor-system-terminate = off }"))
-        .WithFallback(AkkaClusterConfig.Of(Loading.Sets($"node={node}", "akkaPort=0")))
+        .WithFallback(MemberConfig.Of(Loading.Sets($"node={node}", "akkaPort=0")))
         .WithFallback(DefaultConfig);
 }

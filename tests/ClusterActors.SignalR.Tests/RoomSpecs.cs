@@ -19,7 +19,7 @@ public sealed record Bid(int Amount, string Connection) : IRoomCall<int>;
 public sealed record Say(string Text) : IRoomCall;
 
 [Room("lot")]
-public sealed class LotRoom(IHubContext<LotHub> hub) : Room<Lot>, IHandle<Bid, int>
+public sealed class LotRoom(IHubContext<LotHub> hub) : Room<Lot>
 {
     public async ValueTask<int> HandleAsync(Bid call, CancellationToken cancel)
     {

@@ -15,9 +15,15 @@ internal sealed class ChatClient(long id) : IClient
 
     public ClientAdmission Admission { get; init; } = ClientAdmission.Anonymous;
 
-    public object? State { get; set; }
+    public string ConnectionId => throw new NotSupportedException();
 
-    public bool MayBlock => false;
+    public IMessageEncoder? Encoder { get; set; }
+
+    public bool MoveLast { get; set; }
+
+    public IServiceProvider Services => throw new NotSupportedException();
+
+    public object? State { get; set; }
 
     /// <summary>What it was sent since this was last asked.</summary>
     public string[] Heard()
@@ -34,9 +40,7 @@ internal sealed class ChatClient(long id) : IClient
         return true;
     }
 
+    public ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default) => new(true);
+
     public void Close(string reason) => throw new NotSupportedException();
-
-    public IDeferral Defer() => throw new NotSupportedException();
-
-    public void Postpone() => throw new NotSupportedException();
 }

@@ -27,13 +27,6 @@ public interface IBusinessHandler
     bool NeverBlocks => false;
 
     /// <summary>
-    /// Gets whether the handler checks <see cref="IClient.MayBlock"/> and postpones messages that would block an event loop.
-    /// If true, messages are handled on the event loop, and only postponed ones go to a worker thread.
-    /// </summary>
-    [EditorBrowsable(Never)]
-    bool PostponesWhatBlocks => false;
-
-    /// <summary>
     /// Gets whether the handler uses <see cref="IBusinessHost.Data"/>. If true, the worker opens a replicated store.
     /// </summary>
     bool UsesData => false;
@@ -56,24 +49,6 @@ public interface IBusinessHandler
     /// After a client's close frame, the worker waits for its earlier messages to be handled. After a connection reset, it skips them.
     /// </remarks>
     void OnMessage(IClient client, in ClientMessage message);
-
-    /// <summary>
-    /// Called when all deferrals of a client (<see cref="IClient.Defer"/>) are done, so that you can send the replies. Runs on
-    /// the client's event loop and must return quickly. Not called if the client has disconnected.
-    /// </summary>
-    [EditorBrowsable(Never)]
-    void OnSettled(IClient client)
-    {
-    }
-
-    /// <summary>
-    /// Called on an event loop after all messages of one round, so that you can submit the work collected on that thread as
-    /// one batch. Called only if <see cref="PostponesWhatBlocks"/> is true. Must not block.
-    /// </summary>
-    [EditorBrowsable(Never)]
-    void OnRoundEnd()
-    {
-    }
 
     /// <summary>Called when a client has disconnected. This is the last call for that client.</summary>
     void OnDisconnected(IClient client)

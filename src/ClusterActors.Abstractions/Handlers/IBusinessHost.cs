@@ -53,11 +53,10 @@ public interface IBusinessHost
     /// <param name="message">The message.</param>
     /// <param name="cancellation">Ends the wait with an <see cref="OperationCanceledException"/>. The message is then not sent.</param>
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
-    ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) => new(SendToFleet(message));
+    ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default);
 
     /// <summary>Gets the group memberships.</summary>
-    /// <exception cref="NotSupportedException">This host is a custom implementation without groups.</exception>
-    IGroups Groups => throw new NotSupportedException("This host has no groups. A custom IBusinessHost must implement Groups.");
+    IGroups Groups { get; }
 
     /// <summary>
     /// Sends a message to every member of a group, on any worker. A connected member gets each accepted message once and
@@ -77,8 +76,7 @@ public interface IBusinessHost
     /// </returns>
     /// <exception cref="ArgumentException">The name or id is invalid (see <see cref="IGroups"/>), or the message is too
     /// long.</exception>
-    bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null) =>
-        throw new NotSupportedException("This host has no groups. A custom IBusinessHost must implement SendToGroup.");
+    bool SendToGroup(string group, MessageKind kind, ReadOnlySpan<byte> payload, string? keepAs = null);
 
     /// <summary>Sends a text to every member of a group.</summary>
     /// <returns>False if too much is in flight. No member gets the message then.</returns>
@@ -95,8 +93,7 @@ public interface IBusinessHost
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
     /// <exception cref="ArgumentException">The name or id is invalid, or the message is too long.</exception>
     ValueTask<bool> SendToGroupAsync(
-        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
-        new(SendToGroup(group, kind, payload.Span, keepAs));
+        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default);
 
     /// <summary>Sends a text to every member of a group, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped.</returns>
@@ -113,8 +110,7 @@ public interface IBusinessHost
     /// <param name="payload">The message.</param>
     /// <returns>False if too much is in flight. No member gets the message then.</returns>
     /// <exception cref="ArgumentException">The name is invalid, or the message and the ids together are too long.</exception>
-    bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        throw new NotSupportedException("This host has no groups. A custom IBusinessHost must implement SendToGroupExcept.");
+    bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload);
 
     /// <summary>Sends a text to the members of a group, except for some connections.</summary>
     /// <returns>False if too much is in flight. No member gets the message then.</returns>
@@ -124,8 +120,7 @@ public interface IBusinessHost
     /// <summary>Sends a message to the members of a group, except for some connections, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
     ValueTask<bool> SendToGroupExceptAsync(
-        string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
-        new(SendToGroupExcept(group, except, kind, payload.Span));
+        string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default);
 
     /// <summary>Sends a text to the members of a group, except for some connections, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped.</returns>
@@ -140,8 +135,7 @@ public interface IBusinessHost
     /// <param name="payload">The message; up to <c>connection.maxMessageBytes</c> less 4 KiB.</param>
     /// <returns>False if too much is in flight. The client does not get the message then.</returns>
     /// <exception cref="ArgumentException">The id is malformed, or the message is too long.</exception>
-    bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        throw new NotSupportedException("This host has no connection ids. A custom IBusinessHost must implement SendToConnection.");
+    bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload);
 
     /// <summary>Sends a text to one connection, on any worker.</summary>
     /// <returns>False if too much is in flight. The client does not get the message then.</returns>
@@ -149,8 +143,7 @@ public interface IBusinessHost
 
     /// <summary>Sends a message to one connection, on any worker, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
-    ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
-        new(SendToConnection(connectionId, kind, payload.Span));
+    ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default);
 
     /// <summary>Sends a text to one connection, on any worker, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped.</returns>
@@ -164,8 +157,7 @@ public interface IBusinessHost
     /// <param name="payload">The message.</param>
     /// <returns>False if too much is in flight. No client gets the message then. Try again later.</returns>
     /// <exception cref="ArgumentException">The name is empty or too long.</exception>
-    bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) =>
-        throw new NotSupportedException("This host has no groups. A custom IBusinessHost must implement SendToUser.");
+    bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload);
 
     /// <summary>Sends a text to every connection of a user.</summary>
     /// <returns>False if too much is in flight. No client gets the message then.</returns>
@@ -178,8 +170,7 @@ public interface IBusinessHost
     /// <param name="cancellation">Ends the wait with an <see cref="OperationCanceledException"/>. The message is then not sent.</param>
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the order.</returns>
     /// <exception cref="ArgumentException">The name is invalid, or the message is too long.</exception>
-    ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
-        new(SendToUser(user, kind, payload.Span));
+    ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default);
 
     /// <summary>Sends a text to a user, and waits while other workers lag.</summary>
     /// <returns>True when the message is accepted; false if the node has stopped.</returns>
@@ -199,7 +190,7 @@ public interface IBusinessHost
     /// sent.</param>
     /// <returns>True when the message is accepted; false if the node has stopped. Await it before the next send to keep the
     /// order.</returns>
-    ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) => new(TellWorkers(message));
+    ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default);
 
     /// <summary>
     /// Sends a request to another worker's handler and returns its reply (PROTOCOL.md section 4.11). The request is delivered

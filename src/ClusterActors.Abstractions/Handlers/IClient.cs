@@ -13,7 +13,7 @@ public interface IClient
     /// Gets the id by which any worker or backend can reach this connection, such as <c>worker-1~q0mZb3Jx8RkT1vYc5LwN7g</c>.
     /// It is never reused, so a client that reconnects gets a new one. It is not a secret.
     /// </summary>
-    string ConnectionId => throw new NotSupportedException($"{GetType().Name} has no connection id.");
+    string ConnectionId { get; }
 
     /// <summary>
     /// Gets or sets the converter for the messages that arrive through a group, the user or <see cref="ConnectionId"/>. Set it
@@ -21,11 +21,7 @@ public interface IClient
     /// <see cref="IBusinessHost.SendToFleet"/> skip a client that has one.
     /// </summary>
     /// <remarks>Members that share an encoder share the converted message.</remarks>
-    IMessageEncoder? Encoder
-    {
-        get => null;
-        set => throw new NotSupportedException($"{GetType().Name} does not support encoders.");
-    }
+    IMessageEncoder? Encoder { get; set; }
 
     /// <summary>Gets the client's address and port.</summary>
     IPEndPoint Remote { get; }
@@ -33,7 +29,7 @@ public interface IClient
     /// <summary>
     /// Gets the user and claims established at connection time by <see cref="IClientGate"/> or <c>tokens.keys</c>.
     /// </summary>
-    ClientAdmission Admission => ClientAdmission.Anonymous;
+    ClientAdmission Admission { get; }
 
     /// <summary>Gets or sets your own state for this connection. It starts as <see cref="ClientAdmission.State"/>.</summary>
     object? State { get; set; }
@@ -42,22 +38,14 @@ public interface IClient
     /// Gets or sets whether a drain, a rebalance or a shutdown moves the worker's other clients first. Set it while a reconnect
     /// would disturb the user, for example during a payment. It delays the move but does not prevent it.
     /// </summary>
-    bool MoveLast
-    {
-        get => false;
-        set { }
-    }
+    bool MoveLast { get; set; }
 
     /// <summary>
     /// Gets the services of the handler call that is running for this client. Resolve scoped services such as a <c>DbContext</c> here.
     /// </summary>
     /// <remarks>Each call has a scope of its own, which is created on first use and disposed when the call has completed.</remarks>
     /// <exception cref="InvalidOperationException">No call is running for this client.</exception>
-    IServiceProvider Services => throw new InvalidOperationException($"{GetType().Name} does not provide services.");
-
-    /// <summary>Gets whether the current call for this client may block. False on an event loop.</summary>
-    [EditorBrowsable(Never)]
-    bool MayBlock { get; }
+    IServiceProvider Services { get; }
 
     /// <summary>Sends a message to the client. Messages from one call or thread arrive in order, also through groups.</summary>
     /// <returns>
@@ -76,43 +64,10 @@ public interface IClient
     /// <remarks>A client that reads nothing for <c>connection.slowConsumerTimeout</c> is still closed, which ends the wait.</remarks>
     /// <param name="cancellation">Ends the wait with an <see cref="OperationCanceledException"/>.</param>
     /// <returns>True when there is room; false if the client has disconnected.</returns>
-    ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default) => new(true);
+    ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default);
 
     /// <summary>Sends pending messages, then closes the connection with code 1000 (RFC 6455 section 7.4.1).</summary>
     /// <remarks>The close waits up to 2 seconds for a call that is running for this client, and then cancels it.</remarks>
     /// <param name="reason">A human-readable reason for the client, up to 123 bytes of UTF-8.</param>
     void Close(string reason);
-
-    /// <summary>
-    /// Defers a reply beyond the current call without blocking a thread. Reading from the client pauses until every deferral
-    /// is <see cref="IDeferral.Done"/>. Then <see cref="IBusinessHandler.OnSettled"/> is called, and the messages sent to the
-    /// client since its last read are flushed.
-    /// </summary>
-    /// <exception cref="InvalidOperationException">
-    /// Called outside <see cref="IBusinessHandler.OnMessage"/> for this client, or the handler runs only on event loops.
-    /// </exception>
-    [EditorBrowsable(Never)]
-    IDeferral Defer();
-
-    /// <summary>
-    /// Delivers the current message and the following ones again on a worker thread, once all deferrals are done. Call it
-    /// before the handler has acted on the message.
-    /// </summary>
-    /// <exception cref="InvalidOperationException">
-    /// No deferral is pending and the call may already block, or called outside <see cref="IBusinessHandler.OnMessage"/> for
-    /// this client.
-    /// </exception>
-    [EditorBrowsable(Never)]
-    void Postpone();
-}
-
-/// <summary>A pending reply to a client. See <see cref="IClient.Defer"/>.</summary>
-[EditorBrowsable(Never)]
-public interface IDeferral
-{
-    /// <summary>
-    /// Completes the deferral, whether or not there is a reply. Call it exactly once for each <see cref="IClient.Defer"/>, on
-    /// any thread, even if the client has disconnected. It does not block.
-    /// </summary>
-    void Done();
 }

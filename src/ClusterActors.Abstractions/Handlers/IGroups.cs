@@ -62,8 +62,7 @@ public interface IGroups
     /// <exception cref="ArgumentException">The id or the group name is invalid.</exception>
     /// <exception cref="InvalidOperationException">A membership limit is reached. See <see cref="Add"/>.</exception>
     /// <exception cref="TimeoutException">The worker of the connection did not confirm within 10 seconds.</exception>
-    Task<bool> AddAsync(string connectionId, string group, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not support connection ids.");
+    Task<bool> AddAsync(string connectionId, string group, CancellationToken cancellation = default);
 
     /// <summary>Removes a connection of any worker from a group. Has no effect if it is not a member.</summary>
     /// <param name="connectionId">The <see cref="IClient.ConnectionId"/>.</param>
@@ -72,8 +71,7 @@ public interface IGroups
     /// <returns>False if there is no such connection.</returns>
     /// <exception cref="ArgumentException">The id or the group name is invalid.</exception>
     /// <exception cref="TimeoutException">The worker of the connection did not confirm within 10 seconds.</exception>
-    Task<bool> RemoveAsync(string connectionId, string group, CancellationToken cancellation = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not support connection ids.");
+    Task<bool> RemoveAsync(string connectionId, string group, CancellationToken cancellation = default);
 
     /// <summary>Removes a client from a group. Has no effect if the client is not a member.</summary>
     /// <param name="client">A client of this worker.</param>
@@ -91,7 +89,7 @@ public interface IGroups
 
     /// <summary>Like <see cref="WhoIsInAsync"/>, but cheaper: the result lists no users and no connections.</summary>
     /// <inheritdoc cref="WhoIsInAsync"/>
-    Task<GroupMembers> CountAsync(string group, TimeSpan? timeout = null) => WhoIsInAsync(group, timeout);
+    Task<GroupMembers> CountAsync(string group, TimeSpan? timeout = null);
 }
 
 /// <summary>A connection in a group.</summary>

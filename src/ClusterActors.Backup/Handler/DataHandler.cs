@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
@@ -12,7 +13,7 @@ namespace ClusterActors.Backup.Handler;
 /// </summary>
 /// <remarks>Writes are submitted from the event loop, one batch per round. Reads may block and run on worker threads.</remarks>
 /// <param name="origins">The stores to serve.</param>
-internal sealed class DataHandler(IDataOrigins origins) : IBusinessHandler, IRunsOnStoreLoop
+internal sealed class DataHandler(IDataOrigins origins) : IDeferringHandler, IRunsOnStoreLoop
 {
     private readonly ServedData _data = new(origins);
 

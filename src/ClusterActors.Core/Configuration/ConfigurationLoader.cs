@@ -69,15 +69,6 @@ public static class ConfigurationLoader
         return read is null || read.Members.ContainsKey(KnownKeys.Root) || read.Members.ContainsKey(KnownKeys.Akka) ? loaded : throw Refusal(
             file!, "the file contains no settings and may be truncated; to use the defaults, omit the file or write clusterActors { }");
     }
-
-    internal static NodeSettings Read(Config config, string source) =>
-        Reading(() =>
-        {
-            var reference = Reference();
-            var written = reference.Under(AkkaConfigConversion.ToSection(config, source));
-            return Read(written, reference, MachineNames.Own, new SettingsJournal(), new HashSet<string>()).Settings;
-        });
-
     private static LoadedConfiguration Read(
         HoconSection written,
         HoconSection reference,

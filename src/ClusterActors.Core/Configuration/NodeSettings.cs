@@ -184,16 +184,6 @@ internal sealed record NodeSettings
 
     internal static bool IsLoopback(string host) =>
         IPAddress.TryParse(host, out var ip) ? IPAddress.IsLoopback(ip) : host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
-
-    /// <summary>Reads the settings from a configuration that overrides reference.hocon.</summary>
-    /// <param name="config">The sections <c>clusterActors</c> and <c>akka</c>. Any other section is an error.</param>
-    /// <param name="source">The name of the configuration in error messages, such as its file name.</param>
-    /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
-    public static NodeSettings Create(Config config, string source)
-    {
-        ArgumentNullException.ThrowIfNull(config);
-        return ConfigurationLoader.Read(config, source);
-    }
 }
 
 /// <summary>A node's role in the fleet. The numbers are the values of <c>clustersRole</c>.</summary>

@@ -1,10 +1,11 @@
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Worker;
 
 namespace ClusterActors.FleetStore.Routing;
 
 /// <summary>The built-in handler <c>store</c>. It serves the fleet store with the protocol of handler <c>data</c> (PROTOCOL.md section 8).</summary>
-internal sealed class StoreHandler(StoreRouter router) : IBusinessHandler, IRunsOnStoreLoop
+internal sealed class StoreHandler(StoreRouter router) : IDeferringHandler, IRunsOnStoreLoop
 {
     /// <inheritdoc/>
     public bool PostponesWhatBlocks => true;

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;

@@ -12,11 +12,7 @@ internal static class ManagerEvents
     public interface IManagerEvent;
 
     /// <summary>Marks the receipt for a report. The gateway has at most one unacknowledged report per link.</summary>
-    public interface IReportReceipt
-    {
-        /// <summary>The link on which the report arrived.</summary>
-        LinkId Link { get; }
-    }
+    public interface IReportReceipt;
 
     /// <summary>A server reported (action 1, PROTOCOL.md section 4). Answered with an <see cref="IReportReceipt"/>.</summary>
     /// <param name="Server">The server, as the gateway knows it.</param>

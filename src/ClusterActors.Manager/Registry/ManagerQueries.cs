@@ -11,11 +11,7 @@ internal static class ManagerQueries
     public interface IManagerQuery;
 
     /// <summary>Marks the answers to <see cref="Allocate"/>.</summary>
-    public interface IAllocationAnswer
-    {
-        /// <summary>One element per registered server, ordered by node id. Empty unless an explanation was requested.</summary>
-        ImmutableArray<AllocationCandidate> Explain { get; }
-    }
+    public interface IAllocationAnswer;
 
     /// <summary>Requests a worker and port for a client: action 0 (PROTOCOL.md section 4).</summary>
     /// <param name="Key">Clients with the same key get the same worker while it is up and has room; null or empty: none.</param>
@@ -41,7 +37,7 @@ internal static class ManagerQueries
     /// <param name="Port">One of its open client ports.</param>
     /// <param name="Lease">The token that the client presents when it connects.</param>
     /// <param name="Expires">How long the slot stays reserved, from now.</param>
-    /// <param name="Explain">See <see cref="IAllocationAnswer.Explain"/>.</param>
+    /// <param name="Explain">Why each server was or was not chosen; empty unless the request asked for that.</param>
     public sealed record AllocationGranted(
         string Node,
         string Ip,
@@ -64,9 +60,6 @@ internal static class ManagerQueries
     {
         /// <summary>The singleton instance.</summary>
         public static NotAuthority Instance { get; } = new();
-
-        /// <inheritdoc/>
-        public ImmutableArray<AllocationCandidate> Explain => [];
     }
 
     /// <summary>No connection slot was granted.</summary>
@@ -74,7 +67,7 @@ internal static class ManagerQueries
     /// A code of PROTOCOL.md section 3: <c>no-capacity</c>, or <c>bad-request</c> for a key that is too long.
     /// </param>
     /// <param name="Message">How many workers there are, and why none can accept the client.</param>
-    /// <param name="Explain">See <see cref="IAllocationAnswer.Explain"/>.</param>
+    /// <param name="Explain">Why each server was or was not chosen; empty unless the request asked for that.</param>
     public sealed record AllocationRefused(string Code, string Message, ImmutableArray<AllocationCandidate> Explain)
         : IAllocationAnswer;
 

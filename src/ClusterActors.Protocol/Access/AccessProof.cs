@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using ClusterActors.Protocol.Handshake;
@@ -22,19 +21,6 @@ internal static class AccessProof
     {
         ArgumentNullException.ThrowIfNull(secret);
         return secret.Sign(ListenerText(key, nonce, binding));
-    }
-
-    /// <summary>Computes the dialer's proof: <c>HMAC-SHA256(secret, "dialer" + Key + Nonce + node + scope + Binding)</c>.</summary>
-    /// <param name="secret">The secret of the scope.</param>
-    /// <param name="scope">The scope that the dialer claims.</param>
-    /// <param name="key">The key of the handshake request.</param>
-    /// <param name="nonce">The nonce of the handshake response.</param>
-    /// <param name="node">The name that the dialer claims.</param>
-    /// <param name="binding">As for <see cref="OfListener"/>.</param>
-    public static string OfDialer(SharedSecret secret, AccessScope scope, string key, string nonce, string node, string binding = "")
-    {
-        ArgumentNullException.ThrowIfNull(secret);
-        return secret.Sign(DialerText(scope, key, nonce, node, binding));
     }
 
     /// <summary>Verifies a dialer's proof against each secret that the listener accepts.</summary>
@@ -98,19 +84,10 @@ public sealed record AccessKey(SharedSecret Secret, AccessScope Scope, string No
         return request.IsCshBBrain ? request : request with { Auth = Scope };
     }
 
-    /// <summary>Verifies the listener's proof and creates the dialer's.</summary>
-    /// <param name="sent">The handshake request.</param>
-    /// <param name="challenge">The challenge from the response.</param>
-    /// <param name="binding">SHA-256 of the listener's certificate in base64; empty where the link is not encrypted.</param>
-    /// <param name="proof">The request to send as the first message.</param>
-    /// <returns>Whether the listener knows the secret.</returns>
-    internal bool TryAnswer(HandshakeRequest sent, AccessChallenge challenge, string binding, [NotNullWhen(true)] out AuthenticateRequest? proof) =>
-        Answer(sent, challenge, binding, out proof) is not null && proof is not null;
-
     /// <summary>Verifies the listener's proofs, and creates the dialer's with the first secret that both sides know.</summary>
     /// <param name="sent">The handshake request.</param>
     /// <param name="challenge">The challenge from the response.</param>
-    /// <param name="binding">As for <see cref="TryAnswer"/>.</param>
+    /// <param name="binding">SHA-256 of the listener's certificate in base64; empty where the link is not encrypted.</param>
     /// <param name="proof">The request to send as the first message.</param>
     /// <returns>The proofs of the link; <see langword="null"/> if the listener knows none of the secrets.</returns>
     internal LinkProofs? Answer(HandshakeRequest sent, AccessChallenge challenge, string binding, out AuthenticateRequest? proof)

@@ -203,18 +203,6 @@ internal enum FetchKind
 /// <param name="Start">Counts the primary's starts within that ownership.</param>
 internal readonly record struct PeerTerm(long Ownership, long Start) : IComparable<PeerTerm>
 {
-    /// <summary>Whether the first term is older.</summary>
-    public static bool operator <(PeerTerm one, PeerTerm other) => one.CompareTo(other) < 0;
-
-    /// <summary>Whether the first term is newer.</summary>
-    public static bool operator >(PeerTerm one, PeerTerm other) => one.CompareTo(other) > 0;
-
-    /// <summary>Whether the first term is older or equal.</summary>
-    public static bool operator <=(PeerTerm one, PeerTerm other) => one.CompareTo(other) <= 0;
-
-    /// <summary>Whether the first term is newer or equal.</summary>
-    public static bool operator >=(PeerTerm one, PeerTerm other) => one.CompareTo(other) >= 0;
-
     /// <summary>Parses a term: two integers from 0 to 2^63-1, digits only, separated by a dot.</summary>
     public static bool TryParse(ReadOnlySpan<byte> text, out PeerTerm term)
     {

@@ -110,12 +110,6 @@ internal static class DataReplyWriter
             WriteValue(writer, ref parameters, value, isText);
     }
 
-    /// <summary>Writes the notification that a watch of handler <c>store</c> may have missed changes.</summary>
-    /// <param name="writer">The destination.</param>
-    /// <param name="name">The watched key or prefix.</param>
-    /// <param name="isPrefix">Whether it is a prefix.</param>
-    public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix) => WriteReset(writer, name, isPrefix, interruption: null);
-
     /// <summary>Writes a reset. <paramref name="interruption"/> says why the watch receives no changes, and is null if it is active.</summary>
     public static void WriteReset(IBufferWriter<byte> writer, ReadOnlySpan<byte> name, bool isPrefix, string? interruption)
     {

@@ -176,9 +176,6 @@ internal static class CloseCode
     /// <summary>A frame violated the protocol.</summary>
     public const int ProtocolError = 1002;
 
-    /// <summary>The data type is not accepted.</summary>
-    public const int UnsupportedData = 1003;
-
     /// <summary>Never sent: stands for a close frame without a code.</summary>
     public const int None = 1005;
 
@@ -193,9 +190,6 @@ internal static class CloseCode
 
     /// <summary>The server failed.</summary>
     public const int InternalError = 1011;
-
-    /// <summary>The server is restarting. Reconnect.</summary>
-    public const int ServiceRestart = 1012;
 
     /// <summary>The server is overloaded. Reconnect later.</summary>
     public const int TryAgainLater = 1013;

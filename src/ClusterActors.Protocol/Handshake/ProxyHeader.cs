@@ -118,17 +118,9 @@ internal static class ForwardedFor
     /// </summary>
     /// <param name="opening">The first bytes of the connection. They are ignored unless they are an HTTP request.</param>
     /// <param name="from">The peer of the connection, as far as it is known.</param>
-    /// <param name="isTrusted">Returns whether an address belongs to a trusted proxy.</param>
-    /// <returns>The client, with port 0 if the proxy does not give the port.</returns>
-    public static IPEndPoint Find(ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> isTrusted) =>
-        Find(opening, from, isTrusted, isTrusted) ?? from;
-
-    /// <summary>Finds the client like the other overload, with separate trust for each of the two headers.</summary>
-    /// <param name="opening">The first bytes of the connection.</param>
-    /// <param name="from">The peer of the connection.</param>
     /// <param name="trustsXForwardedFor">Returns whether a proxy at an address writes <c>X-Forwarded-For</c>.</param>
     /// <param name="trustsForwarded">Returns whether a proxy at an address writes <c>Forwarded</c>.</param>
-    /// <returns>The client, or <see langword="null"/> if no trusted header names one.</returns>
+    /// <returns>The client, with port 0 if the proxy does not give the port; <see langword="null"/> if no trusted header names one.</returns>
     public static IPEndPoint? Find(
         ReadOnlySpan<byte> opening, IPEndPoint from, Func<IPAddress, bool> trustsXForwardedFor, Func<IPAddress, bool> trustsForwarded)
     {

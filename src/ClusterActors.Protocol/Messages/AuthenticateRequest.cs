@@ -5,7 +5,7 @@ namespace ClusterActors.Protocol.Messages;
 /// <summary>Action 90: the dialer authenticates, in the first message on a link (PROTOCOL.md section 6).</summary>
 /// <param name="Node">Parameter <c>node</c>: the claimed name.</param>
 /// <param name="Scope">Parameter <c>scope</c>: the claimed scope.</param>
-/// <param name="Proof">Parameter <c>proof</c>: <see cref="AccessProof.OfDialer"/>.</param>
+/// <param name="Proof">Parameter <c>proof</c>: the signature of <see cref="AccessProof.DialerText"/>.</param>
 internal sealed record AuthenticateRequest(string Node, AccessScope Scope, string Proof) : Message
 {
     internal const int Action = 90;

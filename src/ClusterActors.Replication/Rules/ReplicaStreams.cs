@@ -11,8 +11,6 @@ internal readonly record struct ReplicaStreams(ImmutableArray<ReplicaStream> Val
 {
     public static ReplicaStreams Empty { get; } = new([]);
 
-    public IEnumerable<string> Keys => Values.Select(stream => stream.Node);
-
     public ReplicaStream this[string node] => GetValueOrDefault(node) ?? throw new ArgumentException($"there is no stream to {node}", nameof(node));
 
     public bool ContainsKey(string node) => IndexOf(node) >= 0;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;

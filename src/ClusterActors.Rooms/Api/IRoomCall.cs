@@ -25,29 +25,6 @@ public interface IRoomCall<TReply>;
 /// <typeparam name="TReply">The type of the reply.</typeparam>
 public interface IRoomQuery<TReply> : IRoomCall<TReply>;
 
-/// <summary>Declares that a room handles a call without a result.</summary>
-/// <remarks>Prefer a public method named <c>Handle</c> or <c>HandleAsync</c>, which needs no interface.</remarks>
-/// <typeparam name="TCall">The call.</typeparam>
-public interface IHandle<in TCall>
-    where TCall : IRoomCall
-{
-    /// <summary>Handles a call. Nothing else runs in the room until it has completed. If it throws, nothing is saved or published.</summary>
-    /// <param name="call">The call.</param>
-    /// <param name="cancel">Cancelled at the call's deadline, or when the room's object is discarded.</param>
-    ValueTask HandleAsync(TCall call, CancellationToken cancel);
-}
-
-/// <summary>Declares that a room handles a call.</summary>
-/// <remarks>Prefer a public method named <c>Handle</c> or <c>HandleAsync</c>, which needs no interface.</remarks>
-/// <typeparam name="TCall">The call.</typeparam>
-/// <typeparam name="TReply">The type of the reply.</typeparam>
-public interface IHandle<in TCall, TReply>
-    where TCall : IRoomCall<TReply>
-{
-    /// <inheritdoc cref="IHandle{TCall}.HandleAsync"/>
-    ValueTask<TReply> HandleAsync(TCall call, CancellationToken cancel);
-}
-
 /// <summary>Gives a room type the name under which its rooms are stored and addressed, so that you can rename the class.</summary>
 /// <param name="name">1 to 64 ASCII letters, digits, dots, hyphens and underscores.</param>
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]

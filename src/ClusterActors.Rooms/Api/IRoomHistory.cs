@@ -29,21 +29,19 @@ public interface IRoomHistory
     /// <param name="value">The new value, with the limit of <see cref="Append"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException">No entry has had that number.</exception>
     void Replace<T>(long number, T value)
-        where T : notnull => throw NotImplemented();
+        where T : notnull;
 
     /// <summary>Removes an entry for good, in the same write as the state. Readers leave it out, and the other entries keep their numbers.</summary>
     /// <remarks>It has no effect on an entry that is erased or trimmed. See <see cref="IRoomRef.WatchHistoryChangesAsync"/>.</remarks>
     /// <param name="number">The entry, from 1 to <see cref="Last"/>.</param>
     /// <exception cref="ArgumentOutOfRangeException">No entry has had that number.</exception>
-    void Erase(long number) => throw NotImplemented();
+    void Erase(long number);
 
     /// <summary>Sets how much of the history is kept. Call it in <see cref="Room.OnStartAsync"/>. By default, everything is kept.</summary>
     /// <remarks>The limits are stored. Call it without arguments to lift them. Readers can get an entry for up to 45 seconds beyond its age.</remarks>
     /// <param name="count">The number of newest entries to keep, at least 1; <see langword="null"/> for any number.</param>
     /// <param name="age">How long to keep an entry, at least 1 s; <see langword="null"/> for ever. It can stay up to a minute longer.</param>
     void Keep(int? count = null, TimeSpan? age = null);
-
-    private NotSupportedException NotImplemented() => new($"{GetType().Name} does not implement Replace and Erase of IRoomHistory.");
 }
 
 /// <summary>An entry of a room's history.</summary>

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Rooms;
@@ -24,10 +23,10 @@ public interface IRoomRef
     /// </param>
     /// <exception cref="ArgumentException">The name is empty, too long or has a control character.</exception>
     /// <exception cref="RoomException">The name is <see langword="null"/> in a hub whose user is signed in but has no identifier.</exception>
-    IRoomRef As(string? user) => throw NotImplemented();
+    IRoomRef As(string? user);
 
     /// <summary>Returns a reference to the same room that acts for the application itself. <see cref="IRoomAccess"/> is not asked.</summary>
-    IRoomRef AsServer() => throw NotImplemented();
+    IRoomRef AsServer();
 
     /// <summary>Returns a reference to the same room that acts for the caller of the running room: a user, an anonymous user or the server.</summary>
     /// <remarks>
@@ -36,7 +35,7 @@ public interface IRoomRef
     /// That includes the rooms that the user's call reaches through others. If one of those has named no caller, this names none either.
     /// </remarks>
     /// <exception cref="InvalidOperationException">The calling code does not run in a room.</exception>
-    IRoomRef AsCaller() => throw NotImplemented();
+    IRoomRef AsCaller();
 
     /// <summary>Calls the room and returns its reply, once everything that the call saved is durable.</summary>
     /// <remarks>
@@ -77,11 +76,11 @@ public interface IRoomRef
     /// The call failed. Repeat it with the same key. As a refusal, the code <c>key-reused</c> means that another call has used the key, and
     /// <c>too-many-keys</c> that the room has reached its limit.
     /// </exception>
-    Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default) => throw NotImplemented();
+    Task<TReply> CallOnceAsync<TReply>(IRoomCall<TReply> call, string key, CancellationToken cancellation = default);
 
     /// <summary>Calls the room once for a key. A repeat completes without running, also while the first call still runs, and after a crash.</summary>
     /// <inheritdoc cref="CallOnceAsync{TReply}"/>
-    Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default) => throw NotImplemented();
+    Task CallOnceAsync(IRoomCall call, string key, CancellationToken cancellation = default);
 
     /// <summary>Deletes the room's state, history, jobs and alarms, even if they cannot be read. A later call finds the initial state.</summary>
     /// <param name="cancellation">Stops waiting. The room may still be deleted.</param>
@@ -92,7 +91,7 @@ public interface IRoomRef
     /// <remarks><see cref="IRoomAccess"/> is not asked.</remarks>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="RoomException">The store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
-    Task<bool> ExistsAsync(CancellationToken cancellation = default) => throw NotImplemented();
+    Task<bool> ExistsAsync(CancellationToken cancellation = default);
 
     /// <summary>Sends a client everything that the room publishes from now on, until it unsubscribes or disconnects.</summary>
     /// <remarks>If a message may have been lost, the client and the handler learn of a gap, as for any group. Subscribing again has no effect.</remarks>
@@ -123,11 +122,11 @@ public interface IRoomRef
     /// </param>
     /// <param name="cancellation">Ends the watch.</param>
     /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
-    IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
+    IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default);
 
     /// <summary>Like <see cref="WatchAsync"/>, as a snapshot and then patches. Return it from a hub method.</summary>
     /// <inheritdoc cref="WatchAsync"/>
-    IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default) => throw NotImplemented();
+    IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default);
 
     /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries and other classes.</summary>
     /// <remarks>
@@ -138,8 +137,7 @@ public interface IRoomRef
     /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="RoomException">The store is unavailable. Or, as a refusal with the code <c>trimmed</c>, all those entries were trimmed.</exception>
-    Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default) =>
-        throw NotImplemented();
+    Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default);
 
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>
     /// <remarks>
@@ -156,7 +154,7 @@ public interface IRoomRef
     /// begins with that many of the newest entries.
     /// </param>
     /// <param name="cancellation">Ends the watch.</param>
-    IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
+    IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default);
 
     /// <summary>Like <see cref="WatchHistoryAsync"/>, and also tells of each earlier entry that is replaced or erased.</summary>
     /// <remarks>
@@ -164,7 +162,5 @@ public interface IRoomRef
     /// <para>It may skip to an entry's newest value. A replacement that cannot be read is reported as an erasure.</para>
     /// </remarks>
     /// <inheritdoc cref="WatchHistoryAsync"/>
-    IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default) => throw NotImplemented();
-
-    private NotSupportedException NotImplemented([CallerMemberName] string member = "") => new($"{GetType().Name} does not implement IRoomRef.{member}.");
+    IAsyncEnumerable<HistoryChange<T>> WatchHistoryChangesAsync<T>(long after = 0, CancellationToken cancellation = default);
 }

@@ -26,5 +26,5 @@ public interface IRooms
     /// <exception cref="RoomException">The class is not registered, or the store cannot be read within <see cref="RoomOptions.CallTimeout"/>.</exception>
     Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
         where TRoom : Room<TState>
-        where TState : notnull => throw new NotSupportedException($"{GetType().Name} does not implement IRooms.ListAsync.");
+        where TState : notnull;
 }

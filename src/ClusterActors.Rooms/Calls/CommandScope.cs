@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Calls;
@@ -40,11 +39,6 @@ internal sealed class CommandScope
     /// <summary>Whether a refusal or a failure proves that this attempt has changed no room.</summary>
     /// <remarks>One from another scope has come through a queue, whose reader may have made more calls.</remarks>
     public bool ProvesNoEffect(RoomException refusal) => !refusal.MayHaveHappened && !MayHaveEffects && (refusal.Scope ?? this) == this;
-
-    /// <summary>Whether a refusal proves that no attempt has changed anything, which none does. The hub package of version 0.11 calls this.</summary>
-    [SuppressMessage("Performance", "CA1822", Justification = "It is binary API.")]
-    [SuppressMessage("Style", "IDE0060", Justification = "It is binary API.")]
-    public bool IsProvenBy(RoomException refusal) => false;
 
     /// <summary>Notes a call that begins.</summary>
     public CommandScope NoteCall()

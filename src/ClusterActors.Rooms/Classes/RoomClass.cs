@@ -68,8 +68,6 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         {
             var call = handler.Call;
             var name = call.GetCustomAttribute<RoomCallAttribute>()?.Name ?? call.Name;
-            if (call.IsAbstract)
-                throw new ArgumentException($"The call {call.FullName} of the room {room.FullName} is abstract. Implement IHandle for each concrete call.");
             if (name.Length is 0 or > RoomNames.MaxNameLength)
                 throw new ArgumentException(
                     $"The name {Wording.Quote(name)} of the call {call.FullName} must have 1-{RoomNames.MaxNameLength} characters. Set it with [RoomCall].");

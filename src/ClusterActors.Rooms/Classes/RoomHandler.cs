@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 namespace ClusterActors.Rooms.Classes;
 
 /// <summary>The method of a room class that handles one type of call.</summary>
-/// <param name="Method">A method of <c>IHandle</c>, or a public one named <c>Handle</c> or <c>HandleAsync</c>.</param>
+/// <param name="Method">A public method named <c>Handle</c> or <c>HandleAsync</c>.</param>
 /// <param name="Call">The type of the call.</param>
 /// <param name="Reply">The type of the reply; <see langword="null"/> if there is none.</param>
 internal sealed record RoomHandler(MethodInfo Method, Type Call, Type? Reply)
@@ -14,12 +14,7 @@ internal sealed record RoomHandler(MethodInfo Method, Type Call, Type? Reply)
     /// <exception cref="ArgumentException">A handler is <c>async void</c>.</exception>
     public static IEnumerable<RoomHandler> AllOf(Type room)
     {
-        var declared = room.GetInterfaces()
-            .Where(type => Is(type, typeof(IHandle<>)) || Is(type, typeof(IHandle<,>)))
-            .Select(type => new RoomHandler(type.GetMethods()[0], type.GenericTypeArguments[0], type.GenericTypeArguments.ElementAtOrDefault(1)))
-            .ToList();
-        var named = room.GetMethods(BindingFlags.Public | BindingFlags.Instance).Select(Of).OfType<RoomHandler>();
-        foreach (var handler in declared.Concat(named.Where(handler => !declared.Exists(other => other.Call == handler.Call))))
+        foreach (var handler in room.GetMethods(BindingFlags.Public | BindingFlags.Instance).Select(Of).OfType<RoomHandler>())
         {
             yield return handler.Method.ReturnType == typeof(void) && handler.Method.IsDefined(typeof(AsyncStateMachineAttribute))
                 ? throw new ArgumentException(

@@ -74,16 +74,11 @@ internal sealed class RoomRuntime : IRooms, IDisposable
 
     public RoomProjections Projections => Features.Projections;
 
-    public SegmentStore Segments => Features.Segments;
-
     public JobRunner Jobs => Features.Jobs;
 
     public JobRecovery Recovery => Features.Recovery;
 
     public Schedules Schedules => Features.Schedules;
-
-    /// <summary>Takes the replies that arrive from other workers.</summary>
-    public IRoomReplyTarget Replies => Caller;
 
     public IRoomRef Get<TRoom>(string id)
         where TRoom : Room => Features.Get(typeof(TRoom), id);
@@ -104,14 +99,8 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     /// <summary>Lets calls go out.</summary>
     public void Start(IRoomRouter router) => Caller.Router = router;
 
-    /// <inheritdoc cref="RoomActor.EntityProps"/>
-    public Func<string, Props> EntityProps(IRoomParent parent) => RoomActor.EntityProps(Features, parent);
-
     /// <inheritdoc cref="RoomCaller.Send"/>
     public void Send(RoomRequest request) => Caller.Send(request);
-
-    /// <inheritdoc cref="RoomCaller.TryDeliver"/>
-    public bool TryDeliver(RoomRequest request) => Caller.TryDeliver(request);
 
     /// <summary>
     /// Inspects the classes again after their code has changed, and replaces every JSON contract. Live rooms use the result from their next turn.

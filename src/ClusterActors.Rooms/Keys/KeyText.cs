@@ -16,8 +16,4 @@ internal static class KeyText
             + "without control characters. Use a UUID, or a hash of a longer text.";
         throw new InvalidInput(InvalidCode, problem).For(key, nameof(key));
     }
-
-    /// <summary>Returns the text for a client if <see cref="Checked"/> has thrown an exception; otherwise <see langword="null"/>.</summary>
-    /// <remarks>Released versions of ClusterActors.SignalR.dll call this. <see cref="InvalidInput.Of"/> covers all kinds of input.</remarks>
-    public static string? ProblemOf(ArgumentException failure) => failure.Data[InvalidCode] as string;
 }

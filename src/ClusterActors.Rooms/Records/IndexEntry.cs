@@ -10,22 +10,6 @@ internal readonly record struct SetAsideCounts(int Jobs, int Calls, int Alarms)
 /// <summary>The values of <see cref="AlarmEntry.Due"/> from one to another, including both.</summary>
 internal readonly record struct IndexRange(long From, long Until);
 
-/// <summary>What relies on an entry of the alarm index. An entry that its owner does not name is garbage, which a scanner or a sweep removes.</summary>
-internal enum IndexOwner
-{
-    /// <summary>The entry is of no kind that this version knows.</summary>
-    None,
-
-    /// <summary>The record of the entry's room names it in <see cref="RoomRecord.Indexed"/>.</summary>
-    RecordIndexed,
-
-    /// <summary>The record of the entry's room names it in <see cref="RoomRecord.Marker"/>.</summary>
-    RecordMarker,
-
-    /// <summary>A projection looks after it. No record names it.</summary>
-    Projection,
-}
-
 /// <summary>What an entry of the alarm index means. Only this file knows how its numbers encode that, which is part of the stored format.</summary>
 /// <remarks>Rules R12 to R17 in <c>src/ClusterActors.Rooms/RULES.md</c> describe the cases.</remarks>
 internal abstract record IndexEntry
@@ -43,8 +27,6 @@ internal abstract record IndexEntry
 
         public override long Due => At;
 
-        public override IndexOwner Owner => IndexOwner.RecordIndexed;
-
         public static Wake Decode(long due, long token) => new(due, WasDueSoon: (token & ~RandomBits) == ShortMark);
 
         protected override long NewToken() => WasDueSoon ? ShortMark | (Random.Shared.NextInt64() & RandomBits) : base.NewToken();
@@ -54,8 +36,6 @@ internal abstract record IndexEntry
     public sealed record SetAsideAlarms : IndexEntry
     {
         public override long Due => RoomRecord.Never;
-
-        public override IndexOwner Owner => IndexOwner.RecordIndexed;
     }
 
     /// <summary>Marks a room that has jobs or set-aside work, so that these are found without a scan. It is never due.</summary>
@@ -82,8 +62,6 @@ internal abstract record IndexEntry
         public static IndexRange WithoutActiveJobs => new(OnlySetAside, Both - 1);
 
         public override long Due => !HasActiveJobs ? OnlySetAside + Counts : Counts == 0 ? OnlyActive : Both + Counts;
-
-        public override IndexOwner Owner => IndexOwner.RecordMarker;
 
         private int Counts =>
             (Math.Min(SetAside.Jobs, MaxOthers) << JobsShift) | (Math.Min(SetAside.Alarms, MaxOthers) << AlarmsShift) | Math.Min(SetAside.Calls, MaxCalls);
@@ -116,8 +94,6 @@ internal abstract record IndexEntry
 
         public override long Due => First + ((long)HashBits << HashShift) + Math.Clamp(CreatedAt / 1000, 0, uint.MaxValue);
 
-        public override IndexOwner Owner => IndexOwner.Projection;
-
         /// <summary>Returns the marker of the projection with a hash, for a time in Unix milliseconds.</summary>
         public static ProjectionMarker For(long hash, long now) => new((int)((hash >> 8) & HashMask), now);
 
@@ -141,8 +117,6 @@ internal abstract record IndexEntry
 
         public override long Due => AlwaysDue;
 
-        public override IndexOwner Owner => IndexOwner.Projection;
-
         /// <summary>The type of the projected rooms, with which the projection's name begins.</summary>
         public string ProjectedType => Projection.Split('/')[0];
 
@@ -158,8 +132,6 @@ internal abstract record IndexEntry
     public sealed record Unknown(long Value) : IndexEntry
     {
         public override long Due => Value;
-
-        public override IndexOwner Owner => IndexOwner.None;
     }
 
     private static readonly long LastTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
@@ -170,8 +142,6 @@ internal abstract record IndexEntry
 
     /// <summary>Its <see cref="AlarmEntry.Due"/> in the store.</summary>
     public abstract long Due { get; }
-
-    public abstract IndexOwner Owner { get; }
 
     /// <summary>Decodes a stored entry.</summary>
     public static IndexEntry Of(AlarmEntry entry) =>

@@ -42,12 +42,6 @@ internal static class EntryListing
         return names;
     }
 
-    public static long? NextExpiry(KeySpace keys)
-    {
-        using var cursor = new EntryCursor(keys, Successor([EntryLayout.Expiries]));
-        return cursor.Seek([EntryLayout.Expiries]) ? EntryLayout.ReadExpiryOfKey(cursor.Key) : null;
-    }
-
     /// <summary>Returns the end of a cursor over the entries whose keys have a prefix.</summary>
     public static byte[] EndOf(ReadOnlySpan<byte> prefix) => Successor([EntryLayout.Entries, .. prefix]);
 

@@ -101,13 +101,9 @@ internal sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Applies committed records, and skips those that were already applied.</summary>
+    /// <summary>Applies consecutive committed batches with one write, and skips those that were already applied.</summary>
     /// <exception cref="ArgumentException">There is a gap after the last applied record.</exception>
     /// <exception cref="EntriesFailedException">A disk operation failed. Nothing was applied.</exception>
-    public void Apply(RecordGroup group) => Apply([group]);
-
-    /// <summary>Applies several consecutive committed batches with one write.</summary>
-    /// <inheritdoc cref="Apply(RecordGroup)"/>
     public void Apply(IReadOnlyCollection<RecordGroup> groups)
     {
         ArgumentNullException.ThrowIfNull(groups);
@@ -152,26 +148,6 @@ internal sealed class EntryStore : IDisposable
         Flush();
     }
 
-    /// <summary>Returns the committed entry of a key, or <see langword="null"/>.</summary>
-    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
-    /// <exception cref="ObjectDisposedException">The store is closed.</exception>
-    public Entry? Get(ReadOnlySpan<byte> key)
-    {
-        TryGet(key, mayBlock: true, out var entry);
-        return entry;
-    }
-
-    /// <summary>Lists keys in byte order.</summary>
-    /// <param name="prefix">The key prefix; empty for all keys.</param>
-    /// <param name="after">The key to start after; empty to start with the first.</param>
-    /// <param name="limit">Maximum number of keys.</param>
-    /// <param name="maxBytes">Maximum total bytes of the keys. The first key is always listed.</param>
-    /// <param name="now">Unix milliseconds. Entries that have expired by then are skipped.</param>
-    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
-    /// <exception cref="ObjectDisposedException">The store is closed.</exception>
-    public EntryPage List(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, long now) =>
-        List(prefix, after, limit, maxBytes, (_, expiry) => expiry <= now);
-
     /// <summary>Lists keys in byte order.</summary>
     /// <param name="prefix">The key prefix; empty for all keys.</param>
     /// <param name="after">The key to start after; empty to start with the first.</param>
@@ -193,10 +169,6 @@ internal sealed class EntryStore : IDisposable
     /// <param name="after">The entry to start after, or one without a key to start at its expiry; null for all.</param>
     /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
     public IReadOnlyList<EntryName> Expired(long until, int limit, EntryName? after = null) => EntryListing.Expired(Keys, until, limit, after);
-
-    /// <summary>Returns the earliest expiry in Unix milliseconds; <see langword="null"/> if no entry expires.</summary>
-    /// <exception cref="EntriesDamagedException">The entries are corrupt.</exception>
-    public long? NextExpiry() => EntryListing.NextExpiry(Keys);
 
     /// <summary>
     /// Opens a snapshot at a batch boundary. Dispose of it promptly, because it keeps overwritten entries on disk.
@@ -225,23 +197,6 @@ internal sealed class EntryStore : IDisposable
         ObjectDisposedException.ThrowIf(_isDisposed, this);
         _rocks.Checkpoint(target);
         _flushed = _mark.Point;
-    }
-
-    /// <summary>Reads every file and compares checksums.</summary>
-    /// <exception cref="EntriesDamagedException">A file is corrupt.</exception>
-    /// <exception cref="EntriesFailedException">A disk operation failed.</exception>
-    /// <exception cref="ObjectDisposedException">The store is closed.</exception>
-    public void Verify()
-    {
-        _rocks.Enter();
-        try
-        {
-            _rocks.Verify();
-        }
-        finally
-        {
-            _rocks.Leave();
-        }
     }
 
     /// <summary>Closes the store. RocksDB flushes what it can, and the rest is replayed from the log at the next start.</summary>
@@ -273,7 +228,7 @@ internal sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="Get"/>. Returns false if the read needs the disk, but must not block.</summary>
+    /// <summary>Reads an entry, even if it has expired. Returns false if the read needs the disk, but must not block.</summary>
     internal bool TryGet(ReadOnlySpan<byte> key, bool mayBlock, out Entry? entry)
     {
         entry = null;
@@ -298,7 +253,7 @@ internal sealed class EntryStore : IDisposable
         }
     }
 
-    /// <summary>Like <see cref="Get"/>, but does not copy the value.</summary>
+    /// <summary>Like <see cref="TryGet"/>, but does not copy the value.</summary>
     internal (LogPoint Version, long Expiry)? GetHeader(ReadOnlySpan<byte> key)
     {
         if (key.Length is 0 or > RecordLimits.MaxKeyBytes)

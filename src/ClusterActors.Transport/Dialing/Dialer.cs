@@ -19,23 +19,11 @@ internal sealed class Dialer(ListenSettings settings, TimeProvider time)
     internal int FirstAddress { get; init; }
 
     /// <summary>
-    /// Connects to a host and port. If the name has several addresses, the next one is tried when one fails or stays silent for 250 ms.
+    /// Connects to a host with a timeout that begins after the lookup of its name. If the name has several addresses, the next one is tried
+    /// when one fails or stays silent for 250 ms.
     /// </summary>
-    /// <param name="host">Name or address.</param>
-    /// <param name="port">Port.</param>
-    /// <param name="timeout">The timeout for resolving and connecting.</param>
-    /// <param name="cancellation">Ends the attempt early.</param>
     /// <exception cref="SocketException">The connection failed, or the name cannot be resolved.</exception>
     /// <exception cref="OperationCanceledException">The attempt timed out or was cancelled.</exception>
-    public async Task<Socket> ConnectAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
-    {
-        using var limit = new CancellationTokenSource(timeout, time);
-        using var end = cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), limit);
-        var addresses = await Names.ResolveAsync(host, Timeout.InfiniteTimeSpan, time, limit.Token).ConfigureAwait(false);
-        return await ConnectAsync(addresses, port, limit.Token).ConfigureAwait(false);
-    }
-
-    /// <summary>Connects to a host with a timeout that begins after the lookup of its name.</summary>
     internal async Task<Socket> ConnectAfterLookupAsync(string host, int port, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var addresses = await Names.ResolveAsync(host, timeout, time, cancellation).ConfigureAwait(false);

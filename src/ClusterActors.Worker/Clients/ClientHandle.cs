@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Frames;
@@ -20,7 +21,7 @@ namespace ClusterActors.Worker.Clients;
 /// be in flight, it follows that message through the <see cref="DeliveryOrder"/>.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "A cancellation source without a timer holds nothing.")]
-internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IWorkerClient
+internal sealed partial class ClientHandle(Connection connection, IActorRef actor, ClientContext context) : IWorkerClient, IDeferringClient
 {
     /// <summary>Frames were pushed: <see cref="WritePushes"/>.</summary>
     internal sealed record PushesPending : INoSerializationVerificationNeeded, IDeadLetterSuppression;

@@ -41,7 +41,7 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
 
     public bool MoveLast { get; set; }
 
-    public bool MayBlock => true;
+    public IServiceProvider Services => throw new InvalidOperationException("The handler is not called for this client, so it has no services.");
 
     public int Lane => HostedClients.Lane;
 
@@ -69,11 +69,10 @@ internal abstract class HostedClient(HostedClients clients, string connectionId)
         return !_isGone;
     }
 
+    /// <summary>Does not wait, because the host buffers the output.</summary>
+    public ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default) => new(!_isGone);
+
     public void Close(string reason) => Divert(() => Dismiss(GroupLanes.CreateCloseRequest(reason)));
-
-    public IDeferral Defer() => throw new NotSupportedException("The handler is not called for this client.");
-
-    public void Postpone() => throw new NotSupportedException("The handler is not called for this client.");
 
     public void NoteGroup(string group) => Interlocked.Or(ref _buckets, DeliveryOrder.BitOf(group));
 

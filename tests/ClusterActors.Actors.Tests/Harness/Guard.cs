@@ -33,7 +33,7 @@ internal sealed class Guard : IDisposable
         var nonce = ManagerStub.Header(answer, "Nonce");
         Assert.Equal(AccessProof.OfListener(SecretOf(scope), Wire.Key, nonce), ManagerStub.Header(answer, "Proof"));
 
-        var proof = AccessProof.OfDialer(SecretOf(known ?? scope), proven ?? scope, Wire.Key, nonce, "w-1");
+        var proof = SecretOf(known ?? scope).Sign(AccessProof.DialerText(proven ?? scope, Wire.Key, nonce, "w-1", ""));
         return (link, await link.AskAsync(ProofOf(proven ?? scope, proof)));
     }
 

@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Actors.Tests.Harness;
 
 /// <summary>Business code whose calls the test writes; without a script it returns every message. Keeps a journal of all calls.</summary>
-internal sealed class ScriptedHandler(bool neverBlocks) : IBusinessHandler
+internal sealed class ScriptedHandler(bool neverBlocks) : IDeferringHandler
 {
     private IBusinessHost? _host;
 

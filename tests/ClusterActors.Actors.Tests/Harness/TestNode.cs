@@ -82,11 +82,8 @@ internal sealed class TestNode : IAsyncDisposable
         var files = new TemporaryFiles();
         try
         {
-            var settings = NodeSettings.Create(
-                ConfigurationFactory.ParseString($"clusterActors {{\n{hocon}\n}}")
-                    .WithFallback(ConfigurationFactory.ParseString($"clusterActors.dataDirectory = \"{files.Root.Replace('\\', '/')}\""))
-                    .WithFallback(ConfigurationFactory.ParseString(Basis)),
-                "test");
+            var settings = Loading.Text(
+                $"{Basis}\nclusterActors.dataDirectory = \"{files.Root.Replace('\\', '/')}\"\nclusterActors {{\n{hocon}\n}}").Settings;
             prepare?.Invoke(settings);
             return await StartAsync(settings, handler, time, files, services, feature);
         }

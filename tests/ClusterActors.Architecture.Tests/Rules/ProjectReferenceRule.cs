@@ -6,7 +6,8 @@ internal static class ProjectReferenceRule
     private const string WithoutPackages = "ClusterActors.Protocol";
 
     /// <summary>The projects that ship inside the package ClusterActors.Actors.</summary>
-    public static readonly string[] Duties = Names("Abstractions Core Gateway Manager Worker Replication Backup FleetStore Membership Rooms Rooms.Http");
+    public static readonly string[] Duties =
+        Names("Abstractions Store Transport Core Gateway Manager Worker Replication Backup FleetStore Membership Rooms Rooms.Http");
 
     // A project may also use what its references use.
     private static readonly Dictionary<string, string[]> Allowed = new()
@@ -27,7 +28,7 @@ internal static class ProjectReferenceRule
         ["ClusterActors.Membership"] = Names("Manager"),
         ["ClusterActors.Rooms"] = Names("Membership"),
         ["ClusterActors.Rooms.Http"] = Names("Rooms"),
-        ["ClusterActors.Actors"] = [.. Names("Analyzers Protocol Store Transport"), .. Duties],
+        ["ClusterActors.Actors"] = [.. Names("Analyzers Protocol"), .. Duties],
         ["ClusterActors.Rooms.PostgreSql"] = Names("Actors"),
         ["ClusterActors.PostgreSql"] = Names("Actors Rooms.PostgreSql"),
         ["ClusterActors.SignalR"] = Names("Actors"),

@@ -8,59 +8,6 @@ namespace ClusterActors.Gateway.Tests.Configuration;
 
 public class NodeSettingsSpecs
 {
-    public class FromAnAkkaConfiguration
-    {
-        [Fact]
-        public void A_configuration_and_its_fallback_both_override_the_defaults()
-        {
-            var config = ConfigurationFactory.ParseString("clusterActors { node = a, port = [1, 2] }")
-                .WithFallback(ConfigurationFactory.ParseString("clusterActors { node = b\n worker { threads = 7 } }\n akka { }"));
-
-            var settings = NodeSettings.Create(config, "code");
-
-            Assert.Equal("a", settings.Node);
-            Assert.Equal([1, 2], settings.Ports);
-            Assert.Equal(7, settings.Worker.Threads);
-            Assert.Equal(9292, settings.ClustersPort);
-        }
-
-        [Fact]
-        public void An_empty_configuration_gives_the_defaults() => Assert.Equal(9292, NodeSettings.Create(Config.Empty, "code").ClustersPort);
-
-        [Fact]
-        public void An_empty_list_stays_empty_and_null_gives_the_default()
-        {
-            var settings = NodeSettings.Create(ConfigurationFactory.ParseString("clusterActors { clustersServer = [], clustersPort = null }"), "code");
-
-            Assert.Empty(settings.ClustersServer);
-            Assert.Equal(9292, settings.ClustersPort);
-        }
-
-        [Fact]
-        public void Errors_carry_the_source_name_that_the_caller_passed()
-        {
-            var config = ConfigurationFactory.ParseString("clusterActors { worker { threads = 9999 } }\n other { a = 1 }");
-
-            Assert.Equal(
-                [
-                    "code: other: this section is unknown; expected clusterActors { ... }, akka { ... } or a variable that a ${...} refers to.",
-                    "code: clusterActors.worker.threads = 9999: it is out of range; expected a whole number from 0 to 1024.",
-                ],
-                Loading.Errors(() => NodeSettings.Create(config, "code")).Select(error => error.Sentence));
-        }
-
-        [Fact]
-        public void A_substitution_that_contains_itself_is_an_error()
-        {
-            var config = ConfigurationFactory.ParseString("clusterActors { node = ${?NODE} }");
-
-            Assert.Contains(
-                "a substitution contains itself",
-                Assert.Single(Loading.Errors(() => NodeSettings.Create(config, "code"))).Sentence,
-                StringComparison.Ordinal);
-        }
-    }
-
     public class TheDefaultId
     {
         [Theory]

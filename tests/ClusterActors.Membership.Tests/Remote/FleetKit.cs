@@ -89,7 +89,7 @@ public abstract class FleetKit : ActorKit
         var settings = Loading.Sets($"node={node}", "akkaPort=0");
         settings = settings with { Security = settings.Security with { Secret = secret } };
         var dispatchers = AkkaClusterConfig.WithoutUsersCode().WithFallback(SleepingDispatcher.Settings(settings.Authority.Lease));
-        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(AkkaClusterConfig.Of(settings)).WithFallback(dispatchers)
+        var config = BootstrapSetup.Create().WithConfig(Quiet.WithFallback(MemberConfig.Of(settings)).WithFallback(dispatchers)
             .WithFallback(Timeouts).WithFallback(DefaultConfig));
         return secret is null ? ActorSystemSetup.Create(config) : config.And(new FleetTls(secret));
     }

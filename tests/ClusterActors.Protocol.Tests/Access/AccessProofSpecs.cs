@@ -19,8 +19,8 @@ public class AccessProofSpecs
     public void Listener_and_dialer_proofs_match_the_test_vectors_of_the_specification()
     {
         Assert.Equal(Challenge.Proof, AccessProof.OfListener(Secret, HandshakeVectors.Key, Nonce));
-        Assert.Equal("bYRnKi4s5kI8p+xdF3PP2hG5pwsSsgF65I5/yK5QElM=", AccessProof.OfDialer(Secret, AccessScope.Node, HandshakeVectors.Key, Nonce, "w-1"));
-        Assert.Equal("a3ExAXZg8q0KWDsym4cQgB6jQQQbErZs9gJYnStWDD0=", AccessProof.OfDialer(Secret, AccessScope.Viewer, HandshakeVectors.Key, Nonce, "alice"));
+        Assert.Equal("bYRnKi4s5kI8p+xdF3PP2hG5pwsSsgF65I5/yK5QElM=", Secret.Sign(AccessProof.DialerText(AccessScope.Node, HandshakeVectors.Key, Nonce, "w-1", "")));
+        Assert.Equal("a3ExAXZg8q0KWDsym4cQgB6jQQQbErZs9gJYnStWDD0=", Secret.Sign(AccessProof.DialerText(AccessScope.Viewer, HandshakeVectors.Key, Nonce, "alice", "")));
     }
 
     [Fact]
@@ -28,9 +28,9 @@ public class AccessProofSpecs
     {
         var key = new AccessKey(Secret, AccessScope.Node, "w-1");
 
-        Assert.True(key.TryAnswer(key.Ask(Sent), Challenge, "", out var proof));
+        Assert.NotNull(key.Answer(key.Ask(Sent), Challenge, "", out var proof));
 
-        Assert.Equal(("w-1", AccessScope.Node, "bYRnKi4s5kI8p+xdF3PP2hG5pwsSsgF65I5/yK5QElM="), (proof.Node, proof.Scope, proof.Proof));
+        Assert.Equal(("w-1", AccessScope.Node, "bYRnKi4s5kI8p+xdF3PP2hG5pwsSsgF65I5/yK5QElM="), (proof!.Node, proof.Scope, proof.Proof));
     }
 
     [Theory]
@@ -42,14 +42,14 @@ public class AccessProofSpecs
     {
         var key = new AccessKey(SecretOf(secret), AccessScope.Node, "w-1");
 
-        Assert.False(key.TryAnswer(Sent with { Key = sentKey }, Challenge with { Nonce = nonce }, binding, out var proof));
+        Assert.Null(key.Answer(Sent with { Key = sentKey }, Challenge with { Nonce = nonce }, binding, out var proof));
 
         Assert.Null(proof);
     }
 
     [Fact]
     public void The_listener_proof_differs_from_the_dialer_proof() =>
-        Assert.NotEqual(Challenge.Proof, AccessProof.OfDialer(Secret, AccessScope.Node, HandshakeVectors.Key, Nonce, ""));
+        Assert.NotEqual(Challenge.Proof, Secret.Sign(AccessProof.DialerText(AccessScope.Node, HandshakeVectors.Key, Nonce, "", "")));
 
     [Fact]
     public void An_existing_server_is_not_asked_for_a_proof()

@@ -182,8 +182,9 @@ public class BackupMessageSpecs
     [Fact]
     public void Terms_are_ordered_by_ownership_first()
     {
-        Assert.True(new PeerTerm(2, 0) > new PeerTerm(1, 9) && new PeerTerm(1, 1) < new PeerTerm(1, 2));
-        Assert.True(new PeerTerm(1, 1) >= new PeerTerm(1, 1) && new PeerTerm(1, 1) <= new PeerTerm(1, 1));
+        PeerTerm[] terms = [new(1, 1), new(1, 2), new(1, 9), new(2, 0)];
+
+        Assert.Equal(terms, Enumerable.Reverse(terms).Order());
     }
 
     // A byte that is not UTF-8 stands in the examples as the character of its number.

@@ -42,7 +42,7 @@ internal sealed class EngineKit(ActorSystem system) : IDisposable
     {
         using var disk = place.Open(NoLogger.Instance)!;
         disk.ApplyThrough(disk.Log.Index.Last.Sequence);
-        return [.. disk.Entries.List([], [], int.MaxValue, int.MaxValue, 0).Names.Select(name => Encoding.UTF8.GetString(name.Key.Span))];
+        return [.. disk.Entries.List([], [], int.MaxValue, int.MaxValue, (_, _) => false).Names.Select(name => Encoding.UTF8.GetString(name.Key.Span))];
     }
 
     public string NewDirectory() => Path.Combine(_files.Root, $"fleet-{++_directories}");

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol.Data;

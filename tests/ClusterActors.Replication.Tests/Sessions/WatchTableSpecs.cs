@@ -17,21 +17,27 @@ public sealed class WatchTableSpecs
 
         public IPEndPoint Remote => new(IPAddress.Loopback, 1);
 
-        public object? State { get; set; }
+        public string ConnectionId => throw new NotSupportedException();
 
-        public bool MayBlock => true;
+        public IMessageEncoder? Encoder { get; set; }
+
+        public bool MoveLast { get; set; }
+
+        public IServiceProvider Services => throw new NotSupportedException();
+
+        public ClientAdmission Admission => ClientAdmission.Anonymous;
+
+        public object? State { get; set; }
 
         public int Sent => Volatile.Read(ref _sent);
 
         public bool Send(MessageKind kind, ReadOnlySpan<byte> payload) => Interlocked.Increment(ref _sent) > 0;
 
+        public ValueTask<bool> WaitToSendAsync(CancellationToken cancellation = default) => new(true);
+
         public void Close(string reason)
         {
         }
-
-        public IDeferral Defer() => throw new InvalidOperationException();
-
-        public void Postpone() => throw new InvalidOperationException();
     }
 
     private static void Change(WatchTable table, string key) =>

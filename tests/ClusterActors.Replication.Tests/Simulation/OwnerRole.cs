@@ -127,7 +127,7 @@ internal sealed class OwnerRole(Simulation world, SimulatedWorker worker, Simula
             Log.Apply(world.Bend.EntriesAheadOfCommit ? Log.Index.Last.Sequence : _state.Committed);
         }
 
-        foreach (var node in _state.Streams.Keys)
+        foreach (var node in _state.Streams.Values.Select(stream => stream.Node))
             Stream(node);
     }
 

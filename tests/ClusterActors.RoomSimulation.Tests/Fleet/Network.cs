@@ -97,7 +97,7 @@ internal sealed class Network(World world)
 
     private static void Arrive(Member owner, RoomRequest request)
     {
-        if (!owner.Instance.Runtime.TryDeliver(request))
+        if (!owner.Instance.Runtime.Caller.TryDeliver(request))
             owner.Region.Tell(request, ActorRefs.NoSender);
     }
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
@@ -15,7 +16,7 @@ internal sealed class RegionActor(World world, Member member) : UntypedActor
     /// <summary>Stops a room, and then lets the cluster place it anew.</summary>
     public sealed record HandOff(RoomKey Room);
 
-    private readonly Func<string, Props> _props = member.Instance.Runtime.EntityProps(member);
+    private readonly Func<string, Props> _props = RoomActor.EntityProps(member.Instance.Runtime.Features, member);
     private readonly Dictionary<RoomKey, IActorRef> _actors = [];
     private readonly Dictionary<IActorRef, RoomKey> _rooms = [];
 

@@ -173,7 +173,7 @@ public class AccessSpecs
             return reply;
         });
 
-        var page = new HistoryReader(rooms.Runtime.Context, rooms.Runtime.Segments, Key, bob).ReadAsync<string>(before: null, limit: 10, CancellationToken.None);
+        var page = new HistoryReader(rooms.Runtime.Context, rooms.Runtime.Features.Segments, Key, bob).ReadAsync<string>(before: null, limit: 10, CancellationToken.None);
 
         if (removed is null)
             Assert.Equal("secret", Assert.Single(await page).Value);

@@ -25,9 +25,9 @@ public class CallAnalyzerSpecs
             public Task HandleAsync(Close call, CancellationToken cancel) => Task.CompletedTask;
             protected override int Initial() => 0;
         }
-        public sealed class Lot : Shared, IHandle<Bid, int>
+        public sealed class Lot : Shared
         {
-            ValueTask<int> IHandle<Bid, int>.HandleAsync(Bid call, CancellationToken cancel) => default;
+            public ValueTask<int> HandleAsync(Bid call, CancellationToken cancel) => default;
             public (string, int) Handle(Name call) => default;
             public string Handle(Mistyped call) => "";
             public void Handle(Derived call) { }

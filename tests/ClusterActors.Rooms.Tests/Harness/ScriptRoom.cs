@@ -82,7 +82,7 @@ public sealed class Script
 /// <summary>A counter that also opens its protected members to a <see cref="Script"/>.</summary>
 [Room("script")]
 public sealed class ScriptRoom(Script script, IRooms rooms)
-    : Room<Tally>, IHandle<Increment, int>, IHandle<Count, int>, IHandle<Run, string>, IRoomView<Tally>, IDisposable
+    : Room<Tally>, IRoomView<Tally>, IDisposable
 {
     public new Tally State => base.State;
 

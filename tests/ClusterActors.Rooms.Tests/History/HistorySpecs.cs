@@ -224,7 +224,7 @@ public class HistorySpecs
         await rooms.RunAsync(room => room.History.Append("no number"));
         await AppendAsync(rooms, 198);
         await SettleAsync(rooms);
-        await rooms.Runtime.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
+        await rooms.Runtime.Features.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
 
         var entries = await rooms.Room.WatchHistoryAsync<long>().Take(135).ToListAsync();
 
@@ -347,7 +347,7 @@ public class HistorySpecs
         await using var rooms = new RoomHarness();
         await AppendAsync(rooms, 200);
         await SettleAsync(rooms);
-        await rooms.Runtime.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
+        await rooms.Runtime.Features.Segments.RemoveAsync(RoomHarness.Key, new HistoryRange((await SegmentsAsync(rooms))[0].Id, 65, 128), default);
 
         var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<long>(limit: 200));
 

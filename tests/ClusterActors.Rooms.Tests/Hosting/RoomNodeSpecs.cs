@@ -15,7 +15,7 @@ public sealed record Bid(string User, decimal Amount) : IRoomCall<bool>;
 
 /// <summary>The room of the manual.</summary>
 [Room("auction")]
-public sealed class AuctionRoom : Room<Auction>, IHandle<Bid, bool>
+public sealed class AuctionRoom : Room<Auction>
 {
     public ValueTask<bool> HandleAsync(Bid call, CancellationToken cancel)
     {

@@ -22,7 +22,7 @@ public class RoomRegistrationSpecs
     private sealed record Renamed : IRoomCall;
 
     [Room("ambiguous")]
-    private sealed class Ambiguous : Empty, IHandle<Count, int>, IHandle<Renamed>
+    private sealed class Ambiguous : Empty
     {
         public ValueTask<int> HandleAsync(Count call, CancellationToken cancel) => default;
 
@@ -32,7 +32,7 @@ public class RoomRegistrationSpecs
     private sealed record Put<T>(T Value) : IRoomCall;
 
     [Room("puts")]
-    private sealed class TwoPuts : Empty, IHandle<Put<int>>, IHandle<Put<string>>
+    private sealed class TwoPuts : Empty
     {
         public ValueTask HandleAsync(Put<int> call, CancellationToken cancel) => default;
 
@@ -53,7 +53,7 @@ public class RoomRegistrationSpecs
     }
 
     [Room("one-way")]
-    private sealed class OneWayRoom : Room<OneWay>, IHandle<Renamed>
+    private sealed class OneWayRoom : Room<OneWay>
     {
         public ValueTask HandleAsync(Renamed call, CancellationToken cancel)
         {
@@ -72,7 +72,7 @@ public class RoomRegistrationSpecs
     }
 
     [Room("scoped")]
-    private sealed class ScopedRoom(Unit unit, List<Unit> seen) : Empty, IHandle<Renamed>
+    private sealed class ScopedRoom(Unit unit, List<Unit> seen) : Empty
     {
         public ValueTask HandleAsync(Renamed call, CancellationToken cancel)
         {

@@ -30,7 +30,7 @@ public class RoundTripSpecs
     private sealed record Known<T>(T Value);
 
     [Room("box")]
-    private sealed class Box<T>(Known<T> known) : Room<T>, IHandle<Put<T>>, IHandle<Get<T>, T>, IHandle<Fail>, IHandle<SaveKnown>, IHandle<ReturnKnown<T>, T>
+    private sealed class Box<T>(Known<T> known) : Room<T>
         where T : notnull
     {
         public ValueTask HandleAsync(Put<T> call, CancellationToken cancel)

@@ -78,7 +78,7 @@ public class SharedValueSpecs
     private sealed record Echo(Holder<string> Text, int Repeats = 1, bool Saves = false) : IRoomCall<Holder<string>>;
 
     [Room("echo")]
-    private sealed class EchoRoom : Room<int>, IHandle<Echo, Holder<string>>
+    private sealed class EchoRoom : Room<int>
     {
         public ValueTask<Holder<string>> HandleAsync(Echo call, CancellationToken cancel)
         {

@@ -34,7 +34,7 @@ public class TwoReleasesSpecs
     private sealed record Change : IRoomCall;
 
     [Room("game")]
-    private class GameRoom(Func<Game, Game> change) : Room<Game>, IHandle<Change>
+    private class GameRoom(Func<Game, Game> change) : Room<Game>
     {
         public ValueTask HandleAsync(Change call, CancellationToken cancel)
         {

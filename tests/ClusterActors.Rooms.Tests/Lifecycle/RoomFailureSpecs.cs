@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Lifecycle;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
@@ -274,7 +275,7 @@ public class RoomFailureSpecs
     {
         await using var rooms = new RoomHarness();
         var lease = new Lease();
-        var props = rooms.Runtime.EntityProps(lease)(RoomHarness.Key.ToString());
+        var props = RoomActor.EntityProps(rooms.Runtime.Features, lease)(RoomHarness.Key.ToString());
         var (live, fresh) = (rooms.System.ActorOf(props), rooms.System.ActorOf(props));
         var request = Request(sequence: 1, rooms.Script.Step(room => room.Add()), _ => { }) with { ReplyTo = null };
         Assert.Equal(RoomStatus.Done, (await live.Ask<RoomReply>(request)).Status);

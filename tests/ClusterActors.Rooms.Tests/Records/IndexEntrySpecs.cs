@@ -40,7 +40,6 @@ public class IndexEntrySpecs
 
         Assert.Equal(new AlarmEntry(Shard: 11, Due: 1, Token: 0x4FAA_7946_0925_7AFB, new RoomKey("fleet.projection", "script/TallyRows")), canary.Stored);
         Assert.Equal(canary, IndexEntry.Of(canary.Stored));
-        Assert.Equal(IndexOwner.Projection, canary.Owner);
     }
 
     [Fact]
@@ -100,7 +99,6 @@ public class IndexEntrySpecs
         Assert.Equal(
             [new IndexEntry.Wake(Now + 1000, WasDueSoon: true), new IndexEntry.SetAsideAlarms(), new IndexEntry.WorkMarker(new(0, 0, Alarms: 1), false)],
             entries);
-        Assert.Equal([IndexOwner.RecordIndexed, IndexOwner.RecordIndexed, IndexOwner.RecordMarker], entries.Select(entry => entry.Owner));
 
         static IndexEntry Decode(IndexPosition? position) => IndexEntry.Of(AlarmIndex.EntryOf(Key, position!));
     }

@@ -96,7 +96,7 @@ public static class Zoo
     public sealed record Find(string Name) : IRoomQuery<Animal?>;
 
     [Room("zoo")]
-    public sealed class ZooRoom : Room<bool>, IRoomView<Everything>, IHandle<Find, Animal?>
+    public sealed class ZooRoom : Room<bool>, IRoomView<Everything>
     {
         public Everything View(string? viewer) => Sample;
 
@@ -106,7 +106,7 @@ public static class Zoo
             return Task.FromResult(echo.Value);
         }
 
-        ValueTask<Animal?> IHandle<Find, Animal?>.HandleAsync(Find call, CancellationToken cancel) => new(call.Name == "Leo" ? new Lion("Leo", 3) : null);
+        public ValueTask<Animal?> HandleAsync(Find call, CancellationToken cancel) => new(call.Name == "Leo" ? new Lion("Leo", 3) : null);
 
         protected override bool Initial() => false;
     }

@@ -60,7 +60,6 @@ public sealed class DamagedEntriesSpecs : IDisposable
 
         Assert.Throws<EntriesDamagedException>(() => All(store));
         Assert.Throws<EntriesDamagedException>(() => store.List(default, default, 10_000, int.MaxValue, 0));
-        Assert.Throws<EntriesDamagedException>(store.Verify);
         Assert.Throws<EntriesDamagedException>(() =>
         {
             for (var n = 0; n < 5000; n++)

@@ -20,6 +20,19 @@ internal static class EntryExamples
     /// <summary>Applies a group: <c>key=value</c>, <c>key=value@expiry</c>, <c>-key</c>, or <c>term</c>.</summary>
     public static void Apply(this EntryStore store, params string[] writes) => store.Apply(Group(store.Applied.Sequence + 1, writes));
 
+    public static void Apply(this EntryStore store, RecordGroup group) => store.Apply([group]);
+
+    public static Entry? Get(this EntryStore store, ReadOnlySpan<byte> key)
+    {
+        store.TryGet(key, mayBlock: true, out var entry);
+        return entry;
+    }
+
+    public static EntryPage List(this EntryStore store, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> after, int limit, int maxBytes, long now) =>
+        store.List(prefix, after, limit, maxBytes, (_, expiry) => expiry <= now);
+
+    public static long? NextExpiry(this EntryStore store) => store.Expired(long.MaxValue, 1) is [var first] ? first.Expiry : null;
+
     public static RecordGroup Group(long first, params string[] writes)
     {
         var writer = new GroupWriter(Term, first);

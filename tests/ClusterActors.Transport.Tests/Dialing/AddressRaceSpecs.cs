@@ -106,7 +106,7 @@ public sealed class AddressRaceSpecs
             FirstAddress = firstAddress,
         };
 
-        using var socket = await dialer.ConnectAsync("two-addresses", live.Port, TimeSpan.FromSeconds(30));
+        using var socket = await dialer.ConnectAfterLookupAsync("two-addresses", live.Port, TimeSpan.FromSeconds(30));
 
         Assert.Equal(new IPEndPoint(Second, live.Port), socket.RemoteEndPoint);
     }

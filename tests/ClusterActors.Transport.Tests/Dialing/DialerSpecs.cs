@@ -116,12 +116,12 @@ public abstract class DialerSpecs(TestEngine engine) : TransportContract(engine)
         var time = new FakeTimeProvider();
 
         // The backlog is full and nobody accepts: the system drops what comes in and lets the dialer wait.
-        var dialing = new Dialer(new ListenSettings(), time).ConnectAsync("127.0.0.1", port, TimeSpan.FromSeconds(5));
+        var dialing = new Dialer(new ListenSettings(), time).ConnectAfterLookupAsync("127.0.0.1", port, TimeSpan.FromSeconds(5));
         Assert.False(dialing.IsCompleted);
         time.Advance(TimeSpan.FromSeconds(5));
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => dialing);
     }
 
-    private Task<Socket> DialAsync(string host, int port) => _dialer.ConnectAsync(host, port, Eventually.Limit);
+    private Task<Socket> DialAsync(string host, int port) => _dialer.ConnectAfterLookupAsync(host, port, Eventually.Limit);
 }

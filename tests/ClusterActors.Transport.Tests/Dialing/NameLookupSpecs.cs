@@ -39,16 +39,6 @@ public sealed class NameLookupSpecs
     }
 
     [Fact]
-    public async Task The_timeout_of_the_public_method_includes_the_lookup()
-    {
-        var dialing = new Dialer(new ListenSettings(), _time) { Names = _names }.ConnectAsync("peer", 1, Limit);
-
-        _time.Advance(Limit);
-
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => dialing.WaitAsync(Eventually.Limit));
-    }
-
-    [Fact]
     public async Task The_attempt_after_a_timeout_joins_the_running_lookup_and_a_later_one_asks_again()
     {
         var first = ResolveAsync();

@@ -61,6 +61,10 @@ internal sealed class ChatWorker : IBusinessHost, IGroups, ILocalGroups
         return true;
     }
 
+    public ValueTask<bool> SendToGroupAsync(
+        string group, MessageKind kind, ReadOnlyMemory<byte> payload, string? keepAs = null, CancellationToken cancellation = default) =>
+        new(SendToGroup(group, kind, payload.Span, keepAs));
+
     public void SendToGroupHere(string group, string text, string id, string from)
     {
         if (id.Length > 0)
@@ -85,6 +89,33 @@ internal sealed class ChatWorker : IBusinessHost, IGroups, ILocalGroups
     public void Remove(IClient client, string group) => _members.Remove((group, client));
 
     public Task<GroupMembers> WhoIsInAsync(string group, TimeSpan? timeout = null) => throw new NotSupportedException();
+
+    public Task<bool> AddAsync(string connectionId, string group, CancellationToken cancellation = default) => throw new NotSupportedException();
+
+    public Task<bool> RemoveAsync(string connectionId, string group, CancellationToken cancellation = default) => throw new NotSupportedException();
+
+    public Task<GroupMembers> CountAsync(string group, TimeSpan? timeout = null) => throw new NotSupportedException();
+
+    public ValueTask<bool> SendToFleetAsync(ExchangeMessage message, CancellationToken cancellation = default) => throw new NotSupportedException();
+
+    public ValueTask<bool> TellWorkersAsync(ExchangeMessage message, CancellationToken cancellation = default) => throw new NotSupportedException();
+
+    public bool SendToGroupExcept(string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlySpan<byte> payload) =>
+        throw new NotSupportedException();
+
+    public ValueTask<bool> SendToGroupExceptAsync(
+        string group, IReadOnlyCollection<string> except, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        throw new NotSupportedException();
+
+    public bool SendToConnection(string connectionId, MessageKind kind, ReadOnlySpan<byte> payload) => throw new NotSupportedException();
+
+    public ValueTask<bool> SendToConnectionAsync(string connectionId, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        throw new NotSupportedException();
+
+    public bool SendToUser(string user, MessageKind kind, ReadOnlySpan<byte> payload) => throw new NotSupportedException();
+
+    public ValueTask<bool> SendToUserAsync(string user, MessageKind kind, ReadOnlyMemory<byte> payload, CancellationToken cancellation = default) =>
+        throw new NotSupportedException();
 
     public bool TellWorkers(ExchangeMessage message) => throw new NotSupportedException();
 

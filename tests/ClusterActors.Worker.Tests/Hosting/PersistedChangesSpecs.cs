@@ -21,7 +21,7 @@ public sealed class PersistedChangesSpecs : IAsyncLifetime
     public Task DisposeAsync() => _system.Terminate().WaitAsync(Eventually.Limit);
 
     private static NodeSettings Read(string hocon) =>
-        NodeSettings.Create(ConfigurationFactory.ParseString($"clusterActors {{ {hocon} }}"), "test");
+        Loading.Text($"clusterActors {{ {hocon} }}").Settings;
 
     [Fact]
     public async Task Saved_changes_override_the_configuration_and_each_difference_is_logged()

@@ -6,6 +6,7 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Hosting;
 using ClusterActors.Manager.Hosting;
+using ClusterActors.TestHarness;
 using ClusterActors.Transport.Polling;
 using ClusterActors.Worker.Hosting;
 
@@ -14,7 +15,7 @@ namespace ClusterActors.Worker.Tests.Hosting;
 public class SettingsMappingSpecs
 {
     private static NodeSettings Read(string hocon) =>
-        NodeSettings.Create(ConfigurationFactory.ParseString($"clusterActors {{ {hocon} }}"), "test");
+        Loading.Text($"clusterActors {{ {hocon} }}").Settings;
 
     private static GatewaySettings ToGateway(NodeSettings settings) => GatewayFeature.ToGateway(settings, new LiveSettings(settings));
 

@@ -9,7 +9,7 @@ public sealed record Counter(int Value = 0);
 public sealed record Count(bool Pauses) : IRoomCall<string>;
 
 [Room("counter")]
-public sealed partial class CounterRoom : Room<Counter>, IHandle<Count, string>
+public sealed partial class CounterRoom : Room<Counter>
 {
     private const int StopSignal = 19;
 

@@ -10,7 +10,7 @@ public sealed record Add(int Amount) : IRoomCall<long>;
 
 /// <summary>A counter that always has an alarm after an increment. The alarm outlasts the idle time, so it must wake the room.</summary>
 [Room("counter")]
-public sealed class CounterRoom : Room<Counter>, IHandle<Add, long>
+public sealed class CounterRoom : Room<Counter>
 {
     public ValueTask<long> HandleAsync(Add call, CancellationToken cancel)
     {

@@ -14,7 +14,7 @@ public sealed record SetAlarm(DateTimeOffset Due) : IRoomCall;
 public sealed record Counter(DateTimeOffset Due = default, long Value = 0);
 
 [Room("counter")]
-public sealed class CounterRoom : Room<Counter>, IHandle<Ping, int>, IHandle<Increment, int>, IHandle<SetAlarm>
+public sealed class CounterRoom : Room<Counter>
 {
     /// <summary>How late each alarm of this process was, in seconds.</summary>
     public static System.Collections.Concurrent.ConcurrentQueue<double> Delays { get; } = [];

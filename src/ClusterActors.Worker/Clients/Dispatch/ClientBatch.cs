@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Telemetry;
 using ClusterActors.Transport.Connections;
@@ -113,7 +114,7 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
         EndCalls(HandlerScope.OfThisThread);
     }
 
-    /// <summary>Implements <see cref="IClient.Defer"/>.</summary>
+    /// <summary>Implements <see cref="IDeferringClient.Defer"/>.</summary>
     public IDeferral Defer()
     {
         IsDeferred = true;
@@ -121,7 +122,7 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
         return this;
     }
 
-    /// <summary>Implements <see cref="IClient.Postpone"/>.</summary>
+    /// <summary>Implements <see cref="IDeferringClient.Postpone"/>.</summary>
     public void Postpone()
     {
         if (!IsDeferred && !IsOnLoop)
@@ -146,7 +147,7 @@ internal sealed class ClientBatch(ClientHandle client, ClientDispatcher dispatch
     {
         var scope = HandlerScope.OfThisThread;
         scope.Enter(client, output, beginFanOut: null);
-        var failure = HandlerCall.Event(_context.Handler, client, scope, static (handler, client) => handler.OnSettled(client));
+        var failure = HandlerCall.Event(_context.Handler, client, scope, static (handler, client) => (handler as IDeferringHandler)?.OnSettled(client));
         Failure ??= failure;
         scope.Leave();
     }

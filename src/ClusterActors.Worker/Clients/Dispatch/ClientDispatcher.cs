@@ -1,5 +1,6 @@
 using System.Buffers;
 using Akka.Dispatch;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Transport.Connections;
@@ -57,11 +58,10 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
         var mayUseLoop = execution != HandlerExecution.Threads;
         return handler switch
         {
-            IAsyncBusinessHandler asynchronous when mayUseLoop && (handler.NeverBlocks || handler.PostponesWhatBlocks) =>
-                client => new AsyncLoopDispatcher(client, asynchronous),
+            IAsyncBusinessHandler asynchronous when mayUseLoop && handler.NeverBlocks => client => new AsyncLoopDispatcher(client, asynchronous),
             IAsyncBusinessHandler asynchronous => client => new AsyncThreadDispatcher(client, asynchronous),
             { NeverBlocks: true } when mayUseLoop => client => new InlineDispatcher(client),
-            { PostponesWhatBlocks: true } when mayUseLoop => client => new PostponingDispatcher(client),
+            IDeferringHandler { PostponesWhatBlocks: true } when mayUseLoop => client => new PostponingDispatcher(client),
             _ => client => new BlockingDispatcher(client),
         };
     }

@@ -1,3 +1,4 @@
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core;
 using ClusterActors.Transport.Connections;
@@ -6,7 +7,7 @@ using ClusterActors.Transport.Loops;
 namespace ClusterActors.Worker.Clients.Dispatch;
 
 /// <summary>
-/// Calls a handler that <see cref="IBusinessHandler.PostponesWhatBlocks"/> on the event loop. A message that it postpones goes to
+/// Calls a handler that <see cref="IDeferringHandler.PostponesWhatBlocks"/> on the event loop. A message that it postpones goes to
 /// the client's worker thread, together with the rest of its batch.
 /// </summary>
 internal sealed class PostponingDispatcher(ClientHandle client) : BlockingDispatcher(client)
@@ -48,7 +49,7 @@ internal sealed class PostponingDispatcher(ClientHandle client) : BlockingDispat
             Wake();
     }
 
-    /// <summary>Calls <see cref="IBusinessHandler.OnRoundEnd"/> after each round of an event loop in which the handler ran there.</summary>
+    /// <summary>Calls <see cref="IDeferringHandler.OnRoundEnd"/> after each round of an event loop in which the handler ran there.</summary>
     private sealed class HandlerRound : IRoundEnd
     {
         [ThreadStatic]
@@ -72,7 +73,7 @@ internal sealed class PostponingDispatcher(ClientHandle client) : BlockingDispat
             _context = null;
             try
             {
-                context.Handler.OnRoundEnd();
+                ((IDeferringHandler)context.Handler).OnRoundEnd();
             }
             catch (Exception failure)
             {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 

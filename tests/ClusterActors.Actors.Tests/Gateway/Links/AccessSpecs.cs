@@ -189,7 +189,7 @@ public sealed class AccessSpecs(AccessSpecs.Guarded guarded) : IClassFixture<Acc
         using var link = await FramePeer.ConnectAsync(Port);
         await link.Tcp.SendAsync(Wire.Ascii($"CshBBrain\r\nHost:h\r\nAuth:operator\r\nKey:{Wire.Key}\r\nProtocol:Clusters\r\n"));
         await ManagerStub.ReadRequestAsync(link.Tcp);
-        var overheard = AccessProof.OfDialer(Guard.SecretOf(AccessScope.Operator), AccessScope.Operator, Wire.Key, AccessProof.CreateNonce(), "w-1");
+        var overheard = Guard.SecretOf(AccessScope.Operator).Sign(AccessProof.DialerText(AccessScope.Operator, Wire.Key, AccessProof.CreateNonce(), "w-1", ""));
 
         Assert.Equal("not-authorized", (await link.AskAsync(Guard.ProofOf(AccessScope.Operator, overheard)))["code"]);
     }

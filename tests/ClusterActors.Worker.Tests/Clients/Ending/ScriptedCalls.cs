@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Worker.Clients.Dispatch;
@@ -20,7 +21,7 @@ public enum Dispatcher
 /// A handler that echoes the first byte of each message when the script completes its call. The loop's thread stands in for the worker
 /// thread and the thread pool. A blocking call is work that the worker thread has not run yet.
 /// </summary>
-internal class ScriptedCalls : IBusinessHandler
+internal class ScriptedCalls : IDeferringHandler
 {
     private sealed class Asynchronous(ScriptedLoop loop, Dispatcher dispatcher, Action<string> note)
         : ScriptedCalls(loop, dispatcher, note), IAsyncBusinessHandler
@@ -75,6 +76,10 @@ internal class ScriptedCalls : IBusinessHandler
     public bool NeverBlocks => _dispatcher == Dispatcher.Inline;
 
     public bool PostponesWhatBlocks => _dispatcher == Dispatcher.Postponing;
+
+    public void OnSettled(IClient client)
+    {
+    }
 
     public bool IsAwaiting => _call is not null;
 

@@ -8,7 +8,7 @@ public sealed record Account(decimal Balance, string[] Notes);
 public sealed record Deposit(decimal Amount, string Note) : IRoomCall<Account>;
 
 [Room("account")]
-public sealed class AccountRoom : Room<Account>, IHandle<Deposit, Account>
+public sealed class AccountRoom : Room<Account>
 {
     public ValueTask<Account> HandleAsync(Deposit call, CancellationToken cancel)
     {

@@ -8,7 +8,7 @@ public sealed record Remind(string Name, int Minutes) : IRoomCall;
 public sealed record GetDue(string Name) : IRoomCall<DateTimeOffset?>;
 
 [Room("reminder")]
-public sealed class ReminderRoom(Effects effects) : Room<bool>, IHandle<Remind>, IHandle<GetDue, DateTimeOffset?>
+public sealed class ReminderRoom(Effects effects) : Room<bool>
 {
     public ValueTask HandleAsync(Remind call, CancellationToken cancel)
     {

@@ -14,7 +14,7 @@ internal sealed record ProbeState(long Visits);
 
 /// <summary>A room that counts its visits.</summary>
 [Room(Type)]
-internal sealed class ProbeRoom : Room<ProbeState>, IHandle<Visit, RoomHome>
+internal sealed class ProbeRoom : Room<ProbeState>
 {
     private const string Type = "probe";
 

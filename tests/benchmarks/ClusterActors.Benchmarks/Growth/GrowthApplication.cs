@@ -11,7 +11,7 @@ internal sealed record Locate : IRoomCall<string>;
 internal sealed record LocatedState(bool IsSaved);
 
 [Room("located")]
-internal sealed class LocatedRoom(IBusinessHost host) : Room<LocatedState>, IHandle<Locate, string>
+internal sealed class LocatedRoom(IBusinessHost host) : Room<LocatedState>
 {
     /// <summary>Calls the first <paramref name="count"/> rooms until each has replied, and returns their nodes, separated by spaces.</summary>
     public static async Task<string> LocateAsync(IRooms rooms, int count) => string.Join(' ', await Task.WhenAll(Enumerable.Range(0, count).Select(async id =>

@@ -10,7 +10,7 @@ public sealed record Tally(long Value = 0);
 public sealed record Increment : IRoomCall<long>;
 
 [Room("tally")]
-public sealed class TallyRoom : Room<Tally>, IHandle<Increment, long>
+public sealed class TallyRoom : Room<Tally>
 {
     public ValueTask<long> HandleAsync(Increment call, CancellationToken cancel)
     {

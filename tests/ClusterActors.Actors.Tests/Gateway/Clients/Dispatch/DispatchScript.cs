@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ClusterActors.Abstractions.Handlers;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using Microsoft.Extensions.DependencyInjection;
@@ -19,11 +20,15 @@ public enum Mode
 /// <summary>A handler that a test scripts once and runs in any <see cref="Mode"/>.</summary>
 internal sealed class DispatchScript
 {
-    private class SyncHandler(DispatchScript script, Mode mode) : IBusinessHandler, IClientGate
+    private class SyncHandler(DispatchScript script, Mode mode) : IDeferringHandler, IClientGate
     {
         public bool NeverBlocks => mode is Mode.Inline or Mode.AsyncOnLoop or Mode.AsyncOnThreads;
 
         public bool PostponesWhatBlocks => mode == Mode.Postponing;
+
+        public void OnSettled(IClient client)
+        {
+        }
 
         protected DispatchScript Script => script;
 
