@@ -12,6 +12,7 @@ namespace ClusterActors.Rooms.Calls;
 ///         Sent --(evidence of a loss, or the last resort)------------------------------------------------> Sent
 ///         Sent --(the deadline passes)------------------------------------> Overdue
 /// </code>
+/// The reply to an earlier attempt can also lead to Pausing or Held from a later phase. No attempt follows the deadline, whatever the phase.
 /// </remarks>
 internal enum CallPhase : byte
 {
