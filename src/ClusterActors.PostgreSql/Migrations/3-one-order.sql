@@ -35,7 +35,7 @@ DECLARE
     max_version_lead CONSTANT bigint := 2000;
     sweep_key CONSTANT bytea := decode('ff', 'hex');
 
-    -- P9: only an instance of version 0.8 sets watched_until further ahead than this.
+    -- P9: only a poller of revision 1 sets watched_until further ahead than this.
     max_watch_lead CONSTANT interval := '20 s';
 
     max_counter_length CONSTANT integer := 1000;
@@ -56,7 +56,7 @@ DECLARE
     stored text;
     expiry timestamptz;
 BEGIN
-    -- 1. Wait for the batch before this one (P1). The table's lock waits for calls of the function of version 0.9 (P9).
+    -- 1. Wait for the batch before this one (P1). The table's lock waits for calls of the function of revision 2 (P9).
     LOCK TABLE clusteractors_store_clock IN ROW EXCLUSIVE MODE;
     SELECT * INTO STRICT clock FROM clusteractors_store_clock WHERE id = 1 FOR UPDATE;
 
