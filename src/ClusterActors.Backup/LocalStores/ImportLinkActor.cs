@@ -7,6 +7,7 @@ using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Hosting;
 
 namespace ClusterActors.Backup.LocalStores;
 
@@ -14,7 +15,7 @@ namespace ClusterActors.Backup.LocalStores;
 /// Executes the gets and puts of an operator's import on a local store, one message at a time (PROTOCOL.md section 4.10). It has one
 /// behavior, and stops when its link ends.
 /// </summary>
-internal sealed class ImportLinkActor(PeerLinkEvents.Offered offer, string node, IDataOrigins stores) : UntypedActor
+internal sealed class ImportLinkActor(PeerLinkEvents.Offered offer, string node, IDataOrigins stores) : RequestLinkActor(offer, node)
 {
     private sealed record Executed(ReadOnlyMemory<byte> Responses) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
@@ -23,12 +24,6 @@ internal sealed class ImportLinkActor(PeerLinkEvents.Offered offer, string node,
 
     public static Props Props(PeerLinkEvents.Offered offer, string node, IDataOrigins stores) =>
         Akka.Actor.Props.Create(() => new ImportLinkActor(offer, node, stores));
-
-    protected override void PreStart()
-    {
-        Context.Watch(offer.Link);
-        offer.Link.Tell(new PeerLinkCommands.Accept(Self, node));
-    }
 
     protected override void OnReceive(object message)
     {
@@ -41,31 +36,24 @@ internal sealed class ImportLinkActor(PeerLinkEvents.Offered offer, string node,
                 break;
             case Executed executed:
                 if (!executed.Responses.IsEmpty)
-                    offer.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Forwarded(0, executed.Responses)));
+                    Offer.Link.Tell(new PeerLinkCommands.Send(new BackupMessage.Forwarded(0, executed.Responses)));
                 _requests.Dequeue().Taken();
                 if (_requests.TryPeek(out var next))
                     Begin(next);
                 break;
             case Status.Failure failure:
-                offer.Link.Tell(new PeerLinkCommands.Close($"the store has failed: {failure.Cause.GetBaseException().Message}"));
-                break;
-            case PeerLinkEvents.Opened:
-                break;
-            case PeerLinkEvents.Ended or Terminated:
-                Context.Stop(Self);
+                Close($"the store has failed: {failure.Cause.GetBaseException().Message}");
                 break;
             default:
-                Unhandled(message);
+                base.OnReceive(message);
                 break;
         }
     }
 
     private void Begin(PeerLinkEvents.Came request)
     {
-        if (request.Message is BackupMessage.Forwarded forwarded && StoreCodec.ReadRequests(forwarded.Items) is { } requests)
-            ImportRequests.ExecuteAsync(stores.Find(offer.Origin), requests).PipeTo(Self, success: responses => new Executed(responses));
-        else
-            offer.Link.Tell(new PeerLinkCommands.Close("this link accepts only action 50, with whole requests"));
+        if (ReadOrClose(request.Message) is { } requests)
+            ImportRequests.ExecuteAsync(stores.Find(Offer.Origin), requests).PipeTo(Self, success: responses => new Executed(responses));
     }
 }
 

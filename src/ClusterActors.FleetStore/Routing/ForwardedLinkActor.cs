@@ -14,7 +14,7 @@ namespace ClusterActors.FleetStore.Routing;
 /// and stops when the link ends.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "PostStop disposes of it.")]
-internal sealed class ForwardedLinkActor : UntypedActor
+internal sealed class ForwardedLinkActor : RequestLinkActor
 {
     /// <summary>A request that this worker routes for the sender.</summary>
     private sealed class RelayedCall(StoreRequest request, PartitionEndpoint endpoint) : StoreCall(request)
@@ -25,28 +25,20 @@ internal sealed class ForwardedLinkActor : UntypedActor
     }
 
     private readonly StoreRouter _router;
-    private readonly PeerLinkEvents.Offered _offer;
     private readonly PartitionEndpoint _endpoint;
     private readonly ForwardedItems _responses = new();
     private long _sent;
     private long _received;
-    private bool _isOpen;
 
     public ForwardedLinkActor(StoreRouter router, PeerLinkEvents.Offered offer)
+        : base(offer, router.Partitions.Node)
     {
         _router = router;
-        _offer = offer;
         _endpoint = new PartitionEndpoint(router.Partitions, Self);
     }
 
     public static Props Props(StoreRouter router, PeerLinkEvents.Offered offer) =>
         Akka.Actor.Props.Create(() => new ForwardedLinkActor(router, offer)).WithDispatcher(StoreLoopDispatcher.Name);
-
-    protected override void PreStart()
-    {
-        Context.Watch(_offer.Link);
-        _offer.Link.Tell(new PeerLinkCommands.Accept(Self, _router.Partitions.Node));
-    }
 
     protected override void PostStop() => _endpoint.Dispose();
 
@@ -61,34 +53,30 @@ internal sealed class ForwardedLinkActor : UntypedActor
             case PartitionEndpoint.Responded:
                 SendResponses();
                 break;
-            case PeerLinkEvents.Opened:
-                _isOpen = true;
-                break;
             case PartitionEvents.HandedOver:
                 break;
-            case PeerLinkEvents.Ended or Terminated:
-                Context.Stop(Self);
-                break;
             default:
-                Unhandled(message);
+                base.OnReceive(message);
                 break;
         }
 
-        if (_isOpen && _router.HasHandedOver)
+        if (IsOpen && _router.HasHandedOver)
             _endpoint.EndWrites();
     }
 
     private void Handle(BackupMessage message)
     {
-        if (message is not BackupMessage.Forwarded forwarded || forwarded.Received < _received || forwarded.Received > _sent
-            || StoreCodec.ReadRequests(forwarded.Items) is not { } requests)
+        if (ReadOrClose(message) is not { } requests)
+            return;
+        var received = ((BackupMessage.Forwarded)message).Received;
+        if (received < _received || received > _sent)
         {
-            _offer.Link.Tell(new PeerLinkCommands.Close("this link accepts only action 50, with whole requests and the bytes received so far"));
+            Close("this link accepts only action 50, with the bytes received so far");
             return;
         }
 
-        _endpoint.AddBacklog(_received - forwarded.Received);
-        _received = forwarded.Received;
+        _endpoint.AddBacklog(_received - received);
+        _received = received;
         foreach (var request in requests)
         {
             if (request is { Partition: StoreRequest.AnyPartition, Operation: <= StoreOperation.Add } && PartitionEndpoint.WhyInvalid(request) is null)
@@ -119,6 +107,6 @@ internal sealed class ForwardedLinkActor : UntypedActor
     {
         _sent += _responses.Length;
         _endpoint.AddBacklog(_responses.Length);
-        _offer.Link.Tell(_responses.Take(received: 0));
+        Offer.Link.Tell(_responses.Take(received: 0));
     }
 }
