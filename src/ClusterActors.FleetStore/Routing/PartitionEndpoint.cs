@@ -285,22 +285,32 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     /// <summary>Lists one page. An entry that was removed meanwhile appears as not found, so that the next page can start after it.</summary>
     private StoreResponse List(StoreRequest request)
     {
-        var listing = partitions[request.Partition].List(new DataRange(request.Key.Span, request.Value.Span, (int)request.Number, MaxPageBytes));
-        if (listing.Refusal is { } refusal)
-            return Refusal(request, refusal);
-        var (page, count) = (new ArrayBufferWriter<byte>(), 0);
         var maxBytes = request.PageBytes is > 0 and < MaxPageBytes ? request.PageBytes : MaxPageBytes;
-        for (; count < listing.Keys.Count && page.WrittenCount < maxBytes; count++)
+        var (page, count, after, hasMore) = (new ArrayBufferWriter<byte>(), 0, request.Value, true);
+
+        // A scan reads the values too. For a small page, the first entry therefore shows how many are worth scanning.
+        var limit = maxBytes < MaxPageBytes && request.Operation == StoreOperation.ListEntries ? 1 : request.Number;
+        while (hasMore && limit > 0)
         {
-            var item = request.Operation == StoreOperation.ListKeys
-                ? new StoreResponse(0, StoreStatus.Done)
-                : Get(request, listing.Keys[count], mayBlock: true)!;
-            if (item.Status is not (StoreStatus.Done or StoreStatus.NotFound))
-                return item;
-            StoreCodec.Write(page, item with { Id = 0, Key = listing.Keys[count] });
+            var listing = partitions[request.Partition].List(new DataRange(request.Key.Span, after.Span, (int)limit, MaxPageBytes));
+            if (listing.Refusal is { } refusal)
+                return Refusal(request, refusal);
+            var taken = 0;
+            for (; taken < listing.Keys.Count && page.WrittenCount < maxBytes; taken++)
+            {
+                after = listing.Keys[taken];
+                var item = request.Operation == StoreOperation.ListKeys ? new StoreResponse(0, StoreStatus.Done) : Get(request, after, mayBlock: true)!;
+                if (item.Status is not (StoreStatus.Done or StoreStatus.NotFound))
+                    return item;
+                StoreCodec.Write(page, item with { Id = 0, Key = after });
+            }
+
+            count += taken;
+            hasMore = listing.More || taken < listing.Keys.Count;
+            limit = taken == 0 ? 0 : Math.Min(request.Number - count, (maxBytes - page.WrittenCount) * count / page.WrittenCount);
         }
 
-        return new StoreResponse(request.Id, StoreStatus.Done) { Value = page.WrittenMemory, Number = listing.More || count < listing.Keys.Count ? 1 : 0 };
+        return new StoreResponse(request.Id, StoreStatus.Done) { Value = page.WrittenMemory, Number = hasMore ? 1 : 0 };
     }
 
     private void Watch(StoreRequest request)

@@ -38,7 +38,7 @@ if (chosen.Except(rows.Select(row => row.Name)).FirstOrDefault() is { } unknown)
     return 2;
 }
 
-var meter = new Meter(app.Configuration.GetValue("turns", 3), app.Configuration.GetValue<int?>("database-process"));
+var meter = new Meter(app.Configuration.GetValue("turns", 5), app.Configuration.GetValue<int?>("database-process"));
 foreach (var row in rows.Where(row => chosen.Length == 0 || chosen.Contains(row.Name)))
     await meter.CompareAsync(row);
 await app.StopAsync();

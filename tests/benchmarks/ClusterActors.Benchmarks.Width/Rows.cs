@@ -16,7 +16,7 @@ internal static class Rows
         new("query", "a query beside # personal views / unwatched", [20, 200],
             views => loads.QueryAsync<BoardRoom>(50, views), _ => loads.QueryAsync<BoardRoom>(50), Goal: 3),
         new("query-rules", "a query beside # personal views with access rules / unwatched", [20, 200],
-            views => loads.QueryAsync<GuardedBoardRoom>(50, views), _ => loads.QueryAsync<GuardedBoardRoom>(50)),
+            views => loads.QueryAsync<GuardedBoardRoom>(50, views), _ => loads.QueryAsync<GuardedBoardRoom>(50), Goal: 3),
         new("query-mutable", "a query of a mutable board of # KB / an immutable one", [40, 400],
             size => loads.QueryAsync<MutableBoardRoom>(size), size => loads.QueryAsync<BoardRoom>(size)),
         new("existing", "a page's query of # KB with RoomIds.Existing / Any", [2, 50, 400],

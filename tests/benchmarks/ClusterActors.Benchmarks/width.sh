@@ -3,7 +3,7 @@
 
 WIDTH_ROWS=${WIDTH_ROWS:-}                         # some of the rows, separated by spaces; empty: all
 WIDTH_STORES=${WIDTH_STORES:-embedded postgresql}
-WIDTH_TURNS=${WIDTH_TURNS:-3}                      # turns of each side that count
+WIDTH_TURNS=${WIDTH_TURNS:-5}                      # turns of each side that count
 WIDTH_PROGRAM=${WIDTH_PROGRAM:-}                   # ClusterActors.Benchmarks.Width.dll of another version, to measure instead
 
 width() {
