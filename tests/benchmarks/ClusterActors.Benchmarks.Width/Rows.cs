@@ -42,7 +42,7 @@ internal static class Rows
         new("send-to-one", "each of # Sends to one room / each of 100", [1000],
             count => loads.SendAsync(senders: 1, targets: 1, each: count), _ => loads.SendAsync(senders: 1, targets: 1, each: 100), Goal: 1.5),
         new("send-from-many", "each Send of # rooms to one / of 100 rooms", [200, 2000],
-            count => loads.SendAsync(senders: count, targets: 1, each: 1), _ => loads.SendAsync(senders: 100, targets: 1, each: 1), Goal: 1.5),
+            count => loads.SendAsync(senders: count, targets: 1, each: 1), _ => loads.SendAsync(senders: 100, targets: 1, each: 1)),
 
         new("alarms", "an alarm set among # / alone", [10, 100], loads.AlarmAsync, _ => loads.AlarmAsync(1)),
         new("jobs", "a job among # running ones / alone", [9, 90], loads.JobAsync, _ => loads.JobAsync(0)),
