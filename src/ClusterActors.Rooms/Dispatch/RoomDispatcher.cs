@@ -272,7 +272,7 @@ internal sealed class RoomDispatcher : IDisposable
         Loaded.Dispose();
     }
 
-    /// <summary>Ends the attempts that the previous actor has left open, and adds the marker to a record of version 0.9.</summary>
+    /// <summary>Ends the attempts that the previous actor has left open, and adds the marker to a record that version 0.9 has stored.</summary>
     private void Recover()
     {
         if (!Loaded.Jobs.IsEmpty)
