@@ -30,7 +30,7 @@ internal sealed record ViewReply(int Count, string? Authority, long Epoch, strin
     /// </summary>
     public IReadOnlyList<FleetEvent> Events { get; init; } = [];
 
-    /// <summary>Whether the server answers action 75, as a manager does and a standalone server does not. Parameter <c>dataView</c> (extension), 1 or absent.</summary>
+    /// <summary>Whether the server answers action 75, as only a manager does. Parameter <c>dataView</c> (extension), 1 or absent.</summary>
     public bool HasDataView { get; init; }
 
     /// <summary>The workers of the manager's previous run that have not reported since. Parameter <c>missing</c> (extension), a JSON array.</summary>
