@@ -30,7 +30,7 @@ internal sealed record DataReply(bool IsOk)
 }
 
 /// <summary>The values of <c>code</c> in replies from the <c>data</c> handler (PROTOCOL.md section 8). A peer may send others.</summary>
-internal static class DataCode
+public static class DataCode
 {
     /// <summary>The request is malformed or a parameter is invalid.</summary>
     public const string BadRequest = "bad-request";

@@ -71,7 +71,7 @@ internal sealed class ReplyReader(Reply reply)
 }
 
 /// <summary>The values of <c>code</c> in action 2000 (PROTOCOL.md section 3). A peer may send others.</summary>
-internal static class FailureCode
+public static class FailureCode
 {
     /// <summary>The message is malformed or a parameter is invalid.</summary>
     public const string BadRequest = "bad-request";
