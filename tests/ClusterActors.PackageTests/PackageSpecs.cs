@@ -353,6 +353,10 @@ public sealed class PackageSpecs
             Assert.True(exitCode == 0 && output.Contains("hello", StringComparison.Ordinal), $"{script}: {output}");
         }
 
+        // npm has installed neither of the optional peers.
+        var (_, refusal) = await Tools.RunNodeAsync(folder, "-e", "require('clusteractors').connectRooms('http://127.0.0.1/rooms')");
+        Assert.Contains("Error: connectRooms cannot load the package @microsoft/signalr. Install it", refusal, StringComparison.Ordinal);
+
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await File.WriteAllTextAsync(Path.Combine(folder, "page.html"), $$"""
             <!doctype html><title>-</title>

@@ -1,0 +1,177 @@
+// The hooks of the npm package in React's strict mode, with rooms that the test controls. KanbanSpecs runs this file.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { connectRooms } from "clusteractors";
+import { useHistory, usePresence, useStatus, useView } from "clusteractors/react";
+import { JSDOM } from "jsdom";
+import { act, createElement, StrictMode } from "react";
+import { createRoot } from "react-dom/client";
+import { renderToString } from "react-dom/server";
+
+Object.assign(globalThis, { window: new JSDOM().window, IS_REACT_ACT_ENVIRONMENT: true });
+
+const forbidden = Object.assign(new Error("No access."), { code: "forbidden" });
+
+function fakeRoom() {
+  const room = { streams: [], pages: [] };
+  room.follow = room.presence = (next, options) => {
+    const stream = { next, ...options, isOpen: true };
+    room.streams.push(stream);
+    return () => stream.isOpen = false;
+  };
+  room.older = request => new Promise((resolve, reject) => room.pages.push({ request, resolve, reject }));
+  return room;
+}
+
+async function mount(useHook, room) {
+  const root = createRoot(window.document.createElement("div"));
+  const page = {
+    render: each => act(async () => root.render(createElement(StrictMode, null, createElement(Component, { room: each })))),
+    unmount: () => act(async () => root.unmount()),
+  };
+  function Component({ room }) {
+    page.result = useHook(room);
+  }
+  await page.render(room);
+  return page;
+}
+
+const entriesOf = (...numbers) => numbers.map(number => ({ number, value: `line ${number}` }));
+
+async function mountHistory(...numbers) {
+  const room = fakeRoom();
+  const page = await mount(each => useHistory(each, { last: 3 }), room);
+  const [stream] = room.streams;
+  await act(async () => entriesOf(...numbers).forEach(({ value, number }) => stream.next(value, number)));
+  return { room, page, stream };
+}
+
+test("strict mode opens one stream, another room starts empty, and unmounting closes the stream", async () => {
+  const { room, page, stream } = await mountHistory(1, 2);
+  assert.deepEqual([room.streams.length, page.result.entries, page.result.hasOlder], [1, entriesOf(1, 2), false]);
+
+  const other = fakeRoom();
+  await page.render(other);
+  assert.deepEqual([stream.isOpen, page.result.entries], [false, []]);
+
+  await page.unmount();
+  assert.deepEqual(other.streams.map(each => each.isOpen), [false]);
+});
+
+test("concurrent calls of loadOlder share one request, and a short page ends the paging", async () => {
+  const { room, page } = await mountHistory(8, 9);
+  const loads = [page.result.loadOlder(), page.result.loadOlder()];
+  await act(async () => room.pages[0].resolve(entriesOf(5, 6, 7)));
+  await Promise.all(loads);
+  assert.equal(page.result.hasOlder, true);
+
+  page.result.loadOlder();
+  await act(async () => room.pages[1].resolve(entriesOf(4)));
+
+  assert.deepEqual(room.pages.map(each => each.request), [{ before: 8, limit: 3 }, { before: 5, limit: 3 }]);
+  assert.deepEqual([page.result.entries, page.result.hasOlder], [entriesOf(4, 5, 6, 7, 8, 9), false]);
+});
+
+test("a failed loadOlder rejects, and can be repeated", async () => {
+  const { room, page } = await mountHistory(2);
+  const failed = page.result.loadOlder();
+  room.pages[0].reject(forbidden);
+  await assert.rejects(failed, forbidden);
+
+  page.result.loadOlder();
+  await act(async () => room.pages[1].resolve(entriesOf(1)));
+
+  assert.deepEqual(page.result.entries, entriesOf(1, 2));
+});
+
+test("edits reach the shown entries and a page that is loading", async () => {
+  const { room, page, stream } = await mountHistory(8, 9);
+  page.result.loadOlder();
+
+  await act(async () => {
+    stream.onErased(6);
+    stream.onReplaced(["new"], 7);
+    stream.onErased(8);
+    stream.onReplaced(["new"], 9);
+    room.pages[0].resolve(entriesOf(5, 6, 7));
+  });
+
+  assert.deepEqual(page.result.entries, [...entriesOf(5), { number: 7, value: ["new"] }, { number: 9, value: ["new"] }]);
+});
+
+test("older entries can be loaded if all the newest ones are erased", async () => {
+  const { room, page, stream } = await mountHistory();
+  await act(async () => [3, 4, 5].forEach(number => stream.onErased(number)));
+
+  page.result.loadOlder();
+  await act(async () => room.pages[0].resolve(entriesOf(1, 2, 6)));
+  await act(async () => stream.next("line 6", 6));
+
+  assert.deepEqual(page.result.entries, entriesOf(1, 2, 6));
+});
+
+test("a late page of a deleted history does not reach the new one", async () => {
+  const { room, page, stream } = await mountHistory(8, 9);
+  page.result.loadOlder();
+
+  await act(async () => {
+    stream.onTrimmed(1);
+    room.pages[0].resolve(entriesOf(5, 6, 7));
+  });
+  await act(async () => stream.next("line 1", 1));
+
+  assert.deepEqual(page.result.entries, entriesOf(1));
+});
+
+test("a refusal hides the entries through a reconnect, until the user is admitted again", async () => {
+  const { room, page, stream } = await mountHistory(8, 9);
+  page.result.loadOlder();
+
+  await act(async () => {
+    stream.onStatus("refused", forbidden);
+    stream.onStatus("reconnecting");
+    room.pages[0].resolve(entriesOf(7));
+  });
+  assert.deepEqual([page.result.entries, page.result.hasOlder, page.result.error], [[], false, forbidden]);
+
+  await act(async () => stream.onStatus("live"));
+  assert.deepEqual([page.result.entries, page.result.error], [entriesOf(7, 8, 9), undefined]);
+});
+
+test("a failure that is no refusal leaves the entries", async () => {
+  const { page, stream } = await mountHistory(1);
+  const overloaded = Object.assign(new Error("Try later."), { code: "overloaded" });
+
+  await act(async () => {
+    stream.onError(overloaded);
+    stream.onStatus("reconnecting", overloaded);
+  });
+
+  assert.deepEqual([page.result.entries, page.result.error], [entriesOf(1), overloaded]);
+});
+
+test("components share one presence, which a refusal empties and the last of them ends", async () => {
+  const room = fakeRoom();
+  const pages = [await mount(usePresence, room), await mount(usePresence, room)];
+  const [stream] = room.streams;
+  await act(async () => stream.next(["ann"]));
+  assert.deepEqual([room.streams.length, pages[0].result, pages[1].result], [1, ["ann"], ["ann"]]);
+
+  await pages[0].unmount();
+  await act(async () => stream.onStatus("refused", forbidden));
+  assert.deepEqual([stream.isOpen, pages[1].result], [true, []]);
+
+  await pages[1].unmount();
+  assert.equal(stream.isOpen, false);
+});
+
+test("rendering on a server shows the state before the first view", async () => {
+  const rooms = connectRooms("http://127.0.0.1/rooms", { httpClient: { send: () => Promise.reject(new Error("Offline.")) }, logger: 6, onError() {} });
+  const room = rooms.get("board", "a");
+  const Component = () => JSON.stringify([useView(room).view, useHistory(room).entries, usePresence(room), useStatus(rooms).status === "reconnecting"]);
+
+  const html = renderToString(createElement(Component));
+  await rooms.close();
+
+  assert.equal(html, "[null,[],[],true]");
+});
