@@ -123,6 +123,8 @@ globalThis.ClusterActors = (() => {
       constructor(...args) {
         super(...args);
         const timer = setTimeout(() => {
+          // Version 7 of the package ws removes the listeners below when SignalR sets its own.
+          if (this.readyState > 0) return void (timeout = minOpenTimeout);
           timeout = Math.min(2 * timeout, maxOpenTimeout);
           abort(this);
         }, timeout);
@@ -174,6 +176,9 @@ globalThis.ClusterActors = (() => {
     // Whether this connection's instance has version 0.16, which neither orders calls nor sends versions.
     isOldServer = false;
 
+    // Whether this connection's hub takes one call at a time without an upload, which costs it less.
+    mayGoAlone = false;
+
     // Whether connectRooms starts the connection. A further attempt then does not end a denial.
     isManaged = false;
 
@@ -191,7 +196,7 @@ globalThis.ClusterActors = (() => {
       connection.onreconnecting?.(error => {
         if (lastLossAt !== undefined) lossTimes.set(this, lastLossAt);
         lastLossAt = undefined;
-        this.isOldServer = false;
+        this.isOldServer = this.mayGoAlone = false;
         this.#setOutage(reconnecting(error));
         if (isClosedByServer(error)) this.#report(error);
       });
@@ -204,7 +209,7 @@ globalThis.ClusterActors = (() => {
 
     closed(error) {
       lossTimes.delete(this);
-      this.isOldServer = false;
+      this.isOldServer = this.mayGoAlone = false;
       this.#setOutage(refused(withCode(error ?? new Error("The connection is closed."), "closed")));
       if (error) this.#report(error);
     }
@@ -794,8 +799,6 @@ globalThis.ClusterActors = (() => {
     }
   }
 
-  const callMethod = "ClusterActors.Call", orderedCallMethod = "ClusterActors.CallInOrder";
-
   // SignalR runs one invocation of a connection at a time, except those that upload a stream. This stream has no items.
   const emptyUpload = { subscribe: () => ({ dispose() {} }) };
 
@@ -812,6 +815,7 @@ globalThis.ClusterActors = (() => {
     #busyRooms = new Set();
     #count = 0;
     #callsInFlight = 0;
+    #isOneAlone = false;
 
     // A call that is too large fails all calls of its connection. Those are then repeated one at a time, so that only it is given up.
     #isSuspectInFlight = false;
@@ -893,16 +897,20 @@ globalThis.ClusterActors = (() => {
       const args = [...call.args, this.#keyOf(call)];
       call.isOrdered = !this.#monitor.isOldServer;
       call.onSend();
-      const reply = call.isOrdered
-        ? this.#connection.invoke(orderedCallMethod, ...args, call.follows, emptyUpload)
-        : this.#connection.invoke(callMethod, ...args);
-      const end = () => {
+      const isAlone = this.#monitor.mayGoAlone && !this.#isOneAlone;
+      const reply = !call.isOrdered ? this.#connection.invoke("ClusterActors.Call", ...args)
+        : isAlone ? this.#connection.invoke("ClusterActors.CallAlone", ...args, call.follows)
+        : this.#connection.invoke("ClusterActors.CallInOrder", ...args, call.follows, emptyUpload);
+      const end = result => {
         this.#callsInFlight--;
         if (isSuspect) this.#isSuspectInFlight = false;
+        if (isAlone) this.#isOneAlone = false;
+        if (call.isOrdered && result?.mayGoAlone) this.#monitor.mayGoAlone = true;
         this.#monitor.changed();
       };
       this.#callsInFlight++;
-      if (isSuspect) this.#isSuspectInFlight = true;
+      this.#isSuspectInFlight ||= isSuspect;
+      this.#isOneAlone ||= isAlone;
       reply.then(end, end);
       return reply;
     }

@@ -190,6 +190,36 @@ test("Calls to one room are in flight together and are repeated in order, while 
   assert.equal((await Promise.all(lost)).at(-1), 39);
 });
 
+test("One call at a time goes without an upload, while the hub of its connection allows that", async context => {
+  const server = createServer(context);
+  const board = roomsOf(server.connection).get("board", "a");
+  await server.connection.start();
+  const first = board.call("Add");
+  (await server.call(0)).reply({ mayGoAlone: true });
+  await first;
+
+  const calls = [board.call("Add"), board.call("Add")];
+  await server.call(2);
+  server.lose();
+  for (const index of [3, 4]) (await server.call(index)).reply({});
+  await Promise.all(calls);
+
+  assert.deepEqual(server.calls().map(call => call.target.split(".Call")[1]), ["InOrder", "Alone", "InOrder", "InOrder", "InOrder"]);
+});
+
+test("A socket that has opened is not closed, although its package has dropped the listeners", context => {
+  const elapse = holdLongTimers(context);
+  class Socket {
+    readyState = 0;
+    addEventListener() {}
+    close() { this.readyState = 3; }
+  }
+  const { WebSocket } = ClusterActors.withConnectTimeout({ WebSocket: Socket });
+  const [open, frozen] = [Object.assign(new WebSocket(), { readyState: 1 }), new WebSocket()];
+  elapse(5000);
+  assert.deepEqual([open.readyState, frozen.readyState], [1, 3]);
+});
+
 test("A call that is too large is given up, and the call to another room goes on", async context => {
   const server = createServer(context);
   const rooms = roomsOf(server.connection);

@@ -18,7 +18,7 @@ internal sealed class VersionedWatch(VersionedWatches page, RoomKey room, Watche
     private volatile RoomVersion? _awaited;
     private volatile RoomVersion? _given;
     private RoomVersion? _known;
-    private FeedProgress? _progress;
+    private volatile FeedProgress? _progress;
     private Freshness? _freshness;
 
     public RoomKey Room => room;
@@ -43,7 +43,13 @@ internal sealed class VersionedWatch(VersionedWatches page, RoomKey room, Watche
     public void Await(RoomVersion version)
     {
         _awaited = version;
-        if (_given?.Covers(version) != true)
+        if (_given?.Covers(version) == true)
+            return;
+
+        // The view usually arrives after the reply.
+        if (_progress is { Current: { } point } progress && !point.Floor.Covers(version))
+            progress.ResumeAfter(point, watcher);
+        else
             watcher.Resume();
     }
 

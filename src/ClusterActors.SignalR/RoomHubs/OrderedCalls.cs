@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ClusterActors.RoomHubs;
@@ -70,8 +71,9 @@ internal sealed class OrderedCalls : IHubFilter
     }
 
     /// <summary>The reply on the wire. It has no version for a query, or from a room of version 0.16.</summary>
+    /// <remarks><c>MayGoAlone</c> lets the page leave out the upload of one call at a time.</remarks>
     [JsonConverter(typeof(ReplyConverter))]
-    private sealed record Reply(RoomVersion? Version, object? Value);
+    private sealed record Reply(RoomVersion? Version, object? Value, bool MayGoAlone);
 
     private sealed class ReplyConverter : JsonConverter<Reply>
     {
@@ -81,6 +83,8 @@ internal sealed class OrderedCalls : IHubFilter
         {
             writer.WriteStartObject();
             value.Version?.WriteTo(writer);
+            if (value.MayGoAlone)
+                writer.WriteBoolean("mayGoAlone"u8, true);
             writer.WritePropertyName("value"u8);
             if (value.Value is null)
                 writer.WriteNullValue();
@@ -92,10 +96,17 @@ internal sealed class OrderedCalls : IHubFilter
         }
     }
 
+    private static readonly ConcurrentDictionary<Type, bool> HasOwnMethods = new();
+
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
-        invocationContext.HubMethodArguments is [_, var type, var id, _, _, _, bool follows, _] && invocationContext.HubMethod.DeclaringType == typeof(RoomHub)
+        invocationContext.HubMethodArguments is [_, var type, var id, _, _, _, bool follows, ..]
+        && invocationContext.HubMethod.DeclaringType == typeof(RoomHub)
             ? RunAsync(((string?)type, (string?)id), follows, invocationContext, next)
             : next(invocationContext);
+
+    // A call without an upload takes SignalR's one place. An application's method that waits for that place would hold up all later messages.
+    private static bool MayGoAlone(Hub hub) => !HasOwnMethods.GetOrAdd(
+        hub.GetType(), static type => Array.Exists(type.GetMethods(), method => !method.GetBaseDefinition().DeclaringType!.IsAssignableFrom(typeof(RoomHub))));
 
     private static async ValueTask<object?> RunAsync(
         (string? Type, string? Id) room, bool follows, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
@@ -117,10 +128,11 @@ internal sealed class OrderedCalls : IHubFilter
             hasOutcome = true;
             if (RoomRefusals.IsRefusal(result))
                 return result;
+            var mayGoAlone = call.HubMethodArguments[^1] is not bool && MayGoAlone(call.Hub);
             if (CommandScope.Current?.Saved is not var (key, version))
-                return new Reply(Version: null, result);
+                return new Reply(Version: null, result, mayGoAlone);
             features.GetRequiredFeature<VersionedWatches>().Await(key, version);
-            return new Reply(version, result);
+            return new Reply(version, result, mayGoAlone);
         }
         finally
         {

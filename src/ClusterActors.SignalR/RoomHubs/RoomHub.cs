@@ -41,7 +41,13 @@ public class RoomHub : Hub
         JsonElement input,
         string key,
         bool follows,
-        ChannelReader<bool> upload)
+        ChannelReader<bool> upload) => CallRoomAsync(services, type, id, name, input, key, follows);
+
+    /// <summary>Serves the same call without an upload, which costs less. A page has at most one of these in flight.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.CallAlone")]
+    public Task<object?> CallRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key, bool follows)
     {
         CommandScope.Current?.WantsVersion = true;
         return CallRoomAsync(services, type, id, name, input, key);

@@ -44,7 +44,11 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
 
     public sealed class Site() : RoomHubSite(
         builder => builder.Services.AddSingleton<Gates>().AddRoom<PosterRoom>().AddSignalR(hubs => hubs.AddFilter<Gates>()),
-        app => app.MapRoomHub("/rooms", offer => offer.Room<PosterRoom>(RoomIds.Any).Call<Rename>().View()));
+        app =>
+        {
+            app.MapRoomHub("/rooms", offer => offer.Room<PosterRoom>(RoomIds.Any).Call<Rename>().View());
+            app.MapRoomHub<Bank.GuestHub>("/own", offer => offer.Room<PosterRoom>(RoomIds.Any).Call<Rename>());
+        });
 
     private readonly string _id = Guid.NewGuid().ToString("N");
 
@@ -76,6 +80,33 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
             Assert.Equal(CommandReplies.NotRun, (await Assert.ThrowsAsync<HubException>(() => attempt)).Message);
         _ = await SendAsync(page, 1, "a");
         Assert.Equal("ab", ValueOf(await await SendAsync(page, 2, "b", follows: true)));
+    }
+
+    [Theory]
+    [InlineData("/rooms", true)]
+    [InlineData("/own", false)]
+    public async Task Only_a_hub_without_methods_of_its_own_lets_a_call_go_without_an_upload(string path, bool mayGoAlone)
+    {
+        await using var page = await site.ConnectAsync("ann", path);
+
+        var reply = await await SendAsync(page, 1, "a");
+
+        Assert.Equal(mayGoAlone, reply.TryGetProperty("mayGoAlone", out _));
+    }
+
+    [Fact]
+    public async Task A_slow_call_without_an_upload_delays_its_own_room_and_no_other()
+    {
+        await using var page = await site.ConnectAsync("ann");
+        var gate = HoldNext();
+        _ = page.InvokeAsync<JsonElement>("ClusterActors.CallAlone", "poster", _id, "Rename", new Rename("a"), $"command({_id},1,1)", false);
+        await Eventually.HoldsAsync(() => !site.App.Services.GetRequiredService<Gates>().Next.ContainsKey(_id), "the call is held up");
+        var second = await SendAsync(page, 2, "b", follows: true);
+
+        var elsewhere = await await SendAsync(page, 1, "x", id: $"{_id}-other");
+        gate.SetResult();
+
+        Assert.Equal(("x", "ab"), (ValueOf(elsewhere), ValueOf(await second)));
     }
 
     [Fact]
