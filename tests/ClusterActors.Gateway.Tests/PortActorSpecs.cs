@@ -1,7 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.TestKit;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Listening;
 using ClusterActors.Transport.Loops;

@@ -1,4 +1,4 @@
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Membership.Tests;
 

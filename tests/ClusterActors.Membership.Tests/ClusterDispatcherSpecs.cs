@@ -3,8 +3,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests;
 

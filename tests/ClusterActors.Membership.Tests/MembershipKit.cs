@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Membership.Leases;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Membership.Tests;

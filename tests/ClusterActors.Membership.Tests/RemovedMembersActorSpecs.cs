@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Membership.Tests;

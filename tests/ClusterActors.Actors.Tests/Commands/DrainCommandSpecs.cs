@@ -1,9 +1,9 @@
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Commands;
 
 namespace ClusterActors.Actors.Tests.Commands;

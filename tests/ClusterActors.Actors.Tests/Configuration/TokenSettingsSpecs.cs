@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Tests.Gateway.Tokens;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Configuration;
 

@@ -2,9 +2,9 @@ using System.Net.WebSockets;
 using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Replication.Sessions;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

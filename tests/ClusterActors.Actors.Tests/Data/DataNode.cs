@@ -1,7 +1,7 @@
 using System.Text;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Backup.Handler;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

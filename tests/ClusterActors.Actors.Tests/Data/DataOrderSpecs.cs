@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Tests.Harness;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Actors.Tests.Data;
 

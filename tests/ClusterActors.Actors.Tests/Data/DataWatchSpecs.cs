@@ -1,8 +1,8 @@
 using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Replication.Sessions;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Data;
 

@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Data;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Actors.Tests.Data;
 

@@ -1,10 +1,10 @@
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Tests.Engine;
 using ClusterActors.Store.Log;
-using ClusterActors.TestHarness;
 using ClusterActors.Testing;
 
 namespace ClusterActors.Actors.Tests.FleetStore;

@@ -1,6 +1,7 @@
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Manager;
@@ -11,7 +12,6 @@ using ClusterActors.Membership;
 using ClusterActors.Membership.Hosting;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Hosting;
-using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;

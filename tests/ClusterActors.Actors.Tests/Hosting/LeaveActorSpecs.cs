@@ -2,9 +2,9 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
 using ClusterActors.Actors.Hosting;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
-using ClusterActors.TestHarness;
 using ClusterActors.Transport.Connections;
 using ClusterActors.Transport.Loops;
 

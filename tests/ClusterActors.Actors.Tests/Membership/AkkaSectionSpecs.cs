@@ -4,11 +4,11 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Hosting;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Configuration;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Membership;
 

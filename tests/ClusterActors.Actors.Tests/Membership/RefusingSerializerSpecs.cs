@@ -2,9 +2,9 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Leases;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Membership;
 

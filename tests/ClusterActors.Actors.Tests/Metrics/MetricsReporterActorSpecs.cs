@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
@@ -6,7 +7,6 @@ using ClusterActors.Manager;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Stores;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Actors.Tests.Metrics;

@@ -1,11 +1,11 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Worker;
 using ClusterActors.Manager.Tests.Registry;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Stores;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Partitions;
 

@@ -1,10 +1,10 @@
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Tests.Engine;
-using ClusterActors.TestHarness;
 using static ClusterActors.Replication.Tests.Engine.EngineKit;
 
 namespace ClusterActors.FleetStore.Tests.Partitions;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.FleetStore.Routing;
@@ -8,7 +9,6 @@ using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Primaries;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Routing;
 

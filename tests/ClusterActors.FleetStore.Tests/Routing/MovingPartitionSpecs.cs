@@ -1,6 +1,7 @@
 using System.Buffers;
 using Akka.Actor;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.FleetStore.Routing;
@@ -8,7 +9,6 @@ using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Hosting;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Routing;
 

@@ -1,13 +1,13 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.FleetStore.Links;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;
-using ClusterActors.TestHarness;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.FleetStore.Tests.Routing;

@@ -1,8 +1,8 @@
+using ClusterActors.ActorTestKit;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Protocol.Partitions;
 using ClusterActors.Replication.Sessions;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.FleetStore.Tests.Routing;
 

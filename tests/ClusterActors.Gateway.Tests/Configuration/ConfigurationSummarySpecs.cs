@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

@@ -1,6 +1,6 @@
 using ClusterActors.Actors.Configuration;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Configuration;
 
 namespace ClusterActors.Gateway.Tests.Configuration;

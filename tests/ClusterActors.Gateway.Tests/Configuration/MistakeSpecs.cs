@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Configuration;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using Akka.Configuration;
 using ClusterActors.Actors.Configuration;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

@@ -1,5 +1,5 @@
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

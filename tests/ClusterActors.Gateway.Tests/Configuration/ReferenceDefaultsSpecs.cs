@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using System.Net;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Data;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

@@ -1,6 +1,6 @@
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Configuration;
 

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Hosting;
 

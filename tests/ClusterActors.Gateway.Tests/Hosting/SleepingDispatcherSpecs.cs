@@ -2,8 +2,8 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
-using ClusterActors.TestHarness;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Transport.Polling;
 

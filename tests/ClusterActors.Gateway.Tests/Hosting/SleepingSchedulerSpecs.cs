@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Hosting;
 

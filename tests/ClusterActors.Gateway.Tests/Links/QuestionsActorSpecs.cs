@@ -1,7 +1,7 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Links;
 

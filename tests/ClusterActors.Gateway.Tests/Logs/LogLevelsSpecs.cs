@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Logs;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Gateway.Tests.Logs;
 

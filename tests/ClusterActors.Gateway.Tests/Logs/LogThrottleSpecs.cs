@@ -1,6 +1,6 @@
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Logs;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Gateway.Tests.Logs;

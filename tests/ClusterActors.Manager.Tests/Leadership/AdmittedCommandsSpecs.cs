@@ -1,9 +1,9 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Store.Files;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Leadership;
 

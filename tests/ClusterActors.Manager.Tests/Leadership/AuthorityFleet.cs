@@ -2,8 +2,8 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Manager.Leadership.Rules;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Leadership;
 

@@ -1,13 +1,13 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Store.Files;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Leadership;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using static ClusterActors.Manager.Tests.Leadership.AuthorityDriver;
 
 namespace ClusterActors.Manager.Tests.Leadership;

@@ -1,10 +1,10 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Manager.Tests.Leadership;

@@ -1,9 +1,9 @@
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Links;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Links;
 

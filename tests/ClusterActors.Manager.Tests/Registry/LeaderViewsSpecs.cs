@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Leadership;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using static ClusterActors.Manager.Tests.Leadership.AuthorityDriver;
 
 namespace ClusterActors.Manager.Tests.Registry;

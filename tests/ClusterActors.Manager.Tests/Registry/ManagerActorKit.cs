@@ -1,12 +1,12 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Manager.Registry.ManagerEvents;
 using static ClusterActors.Manager.Registry.ManagerQueries;

@@ -1,10 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Registry;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using static ClusterActors.Manager.Registry.ManagerEvents;
 using static ClusterActors.Manager.Registry.ManagerQueries;

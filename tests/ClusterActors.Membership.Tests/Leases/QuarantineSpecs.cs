@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Membership.Leases;
-using ClusterActors.TestHarness;
 using Cluster = Akka.Cluster.Cluster;
 
 namespace ClusterActors.Membership.Tests.Leases;

@@ -3,9 +3,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests.Remote;
 

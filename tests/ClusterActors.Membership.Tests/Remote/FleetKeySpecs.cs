@@ -1,7 +1,7 @@
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests.Remote;
 

@@ -4,10 +4,10 @@ using Akka.Actor.Setup;
 using Akka.Cluster;
 using Akka.Configuration;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests.Remote;
 

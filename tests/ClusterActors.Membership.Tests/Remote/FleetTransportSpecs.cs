@@ -4,10 +4,10 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Actor.Dsl;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Membership.Tests.Remote;
 

@@ -1,6 +1,6 @@
 using System.Net;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Membership.Remote;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Membership.Tests.Remote;

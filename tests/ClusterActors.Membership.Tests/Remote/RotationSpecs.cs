@@ -4,9 +4,9 @@ using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Remote.Transport;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestHarness;
 using Google.Protobuf;
 
 namespace ClusterActors.Membership.Tests.Remote;

@@ -1,9 +1,9 @@
 using Akka.Event;
 using ClusterActors.Actors;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Store.Log;
-using ClusterActors.TestHarness;
 using static ClusterActors.Replication.Tests.Engine.EngineKit;
 
 namespace ClusterActors.Replication.Tests.Engine;

@@ -2,13 +2,13 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.LocalStores;
 

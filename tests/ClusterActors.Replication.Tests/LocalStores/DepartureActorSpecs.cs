@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.LocalStores;
 

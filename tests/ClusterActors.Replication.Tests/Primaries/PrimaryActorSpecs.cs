@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Data;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Backup.LocalStores;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;
@@ -11,7 +12,6 @@ using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.Primaries;
 

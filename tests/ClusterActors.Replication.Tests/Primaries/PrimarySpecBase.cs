@@ -3,6 +3,7 @@ using System.Text;
 using Akka.Event;
 using Akka.TestKit;
 using ClusterActors.Actors.Data;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
@@ -13,7 +14,6 @@ using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Replication.Writes;
 using ClusterActors.Store.Log;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.Primaries;
 

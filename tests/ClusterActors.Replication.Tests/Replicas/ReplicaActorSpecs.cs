@@ -1,5 +1,6 @@
 using System.Text;
 using Akka.Actor;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
 using ClusterActors.Protocol.Data;
@@ -9,7 +10,6 @@ using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 using ClusterActors.Replication.Transfer;
 using ClusterActors.Store.Log;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Replication.Tests.Replicas;
 

@@ -1,5 +1,5 @@
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Worker.Tests.Chat;
 

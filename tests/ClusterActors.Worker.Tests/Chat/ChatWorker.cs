@@ -2,7 +2,7 @@ using System.Text;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Worker.Tests.Chat;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using ClusterActors.Transport.Loops;
 using ClusterActors.Worker.Clients;
 using ClusterActors.Worker.Commands;

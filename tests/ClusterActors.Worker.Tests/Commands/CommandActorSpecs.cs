@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Manager.Tests.Harness;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Commands;
 using Microsoft.Extensions.Time.Testing;
 

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Logs;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Worker.Tests.Commands;

@@ -1,7 +1,7 @@
 using Akka.Event;
 using ClusterActors.Actors.Data;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Exchange;
 
 namespace ClusterActors.Worker.Tests.Exchange;

@@ -2,10 +2,10 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Worker;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Exchange;
 using Microsoft.Extensions.Time.Testing;
 

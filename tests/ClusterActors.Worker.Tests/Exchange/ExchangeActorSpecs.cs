@@ -3,9 +3,9 @@ using System.Globalization;
 using System.Text;
 using Akka.Actor;
 using ClusterActors.Actors.Worker;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Exchange;
 using ClusterActors.Worker.Threads;
 

@@ -1,5 +1,5 @@
 using Akka.TestKit;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Worker.Exchange;
 
 namespace ClusterActors.Worker.Tests.Exchange;

@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Worker;
-using ClusterActors.TestHarness;
 using ClusterActors.Worker.Hosting;
 
 namespace ClusterActors.Worker.Tests.Hosting;

@@ -1,12 +1,12 @@
 using System.Net;
 using Akka.Configuration;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
 using ClusterActors.Gateway;
 using ClusterActors.Gateway.Hosting;
 using ClusterActors.Manager.Hosting;
-using ClusterActors.TestHarness;
 using ClusterActors.Transport.Polling;
 using ClusterActors.Worker.Hosting;
 

@@ -1,4 +1,4 @@
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Worker.Threads;
 
 namespace ClusterActors.Worker.Tests.Threads;

@@ -1,8 +1,8 @@
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Messages;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

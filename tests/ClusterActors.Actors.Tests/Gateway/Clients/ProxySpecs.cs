@@ -1,7 +1,7 @@
 using System.Net.Security;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
-using ClusterActors.TestHarness;
+using ClusterActors.ActorTestKit;
 
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 

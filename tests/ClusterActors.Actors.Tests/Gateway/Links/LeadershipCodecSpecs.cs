@@ -1,8 +1,8 @@
 using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Manager.Leadership;
 using ClusterActors.Manager.Leadership.Rules;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

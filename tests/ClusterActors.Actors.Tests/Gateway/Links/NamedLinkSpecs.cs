@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

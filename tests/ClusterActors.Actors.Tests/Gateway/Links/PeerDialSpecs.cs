@@ -1,10 +1,10 @@
 using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Hosting;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

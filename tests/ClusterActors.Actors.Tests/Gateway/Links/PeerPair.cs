@@ -1,9 +1,9 @@
 using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Gateway;
 using ClusterActors.Protocol.Backup;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

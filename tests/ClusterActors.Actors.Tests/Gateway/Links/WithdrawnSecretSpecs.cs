@@ -1,8 +1,8 @@
 using ClusterActors.Actors.Tests.Harness;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Protocol.Access;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 

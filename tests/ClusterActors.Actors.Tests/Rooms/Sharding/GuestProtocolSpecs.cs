@@ -2,12 +2,12 @@ using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -4,6 +4,7 @@ using Akka.Cluster;
 using Akka.Configuration;
 using Akka.Remote;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Rooms;
@@ -12,7 +13,6 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Time;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 

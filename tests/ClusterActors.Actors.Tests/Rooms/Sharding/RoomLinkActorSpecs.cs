@@ -5,6 +5,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
@@ -12,7 +13,6 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Time;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -8,6 +8,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using Akka.Util;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Membership.Remote;
 using ClusterActors.Rooms;
@@ -16,7 +17,6 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Sharding;
 using ClusterActors.Rooms.Time;
-using ClusterActors.TestHarness;
 using Microsoft.Extensions.Time.Testing;
 using Cluster = Akka.Cluster.Cluster;
 

@@ -3,10 +3,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.TestKit;
+using ClusterActors.ActorTestKit;
 using ClusterActors.Manager.Leadership.Files;
 using ClusterActors.Manager.Leadership.Rules;
 using ClusterActors.Store.Files;
-using ClusterActors.TestHarness;
 
 namespace ClusterActors.Manager.Tests.Leadership.Files;
 

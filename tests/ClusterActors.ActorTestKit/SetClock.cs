@@ -1,4 +1,4 @@
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Says what it is set to.</summary>
 internal sealed class SetClock : TimeProvider

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using ClusterActors.Actors.Worker;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>A client without a connection: keeps what it is sent.</summary>
 internal sealed class ChatClient(long id) : IClient

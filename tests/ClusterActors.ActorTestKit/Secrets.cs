@@ -1,7 +1,7 @@
 using System.Text;
 using ClusterActors.Protocol.Access;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Secrets of two fleets.</summary>
 internal static class Secrets

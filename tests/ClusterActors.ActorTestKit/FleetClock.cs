@@ -1,6 +1,6 @@
 using ClusterActors.Core;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>The clock of a machine, and ahead of it by what a test lets pass: leases are long, so that a slow machine ends none, and yet nobody waits for their ends.</summary>
 internal sealed class FleetClock : TimeProvider

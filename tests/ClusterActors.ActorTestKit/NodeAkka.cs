@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 internal static class NodeAkka
 {

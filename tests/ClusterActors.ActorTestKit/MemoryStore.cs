@@ -2,7 +2,7 @@ using System.Text;
 using ClusterActors.Actors.Data;
 using ClusterActors.Protocol.Data;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Entries in memory. Writes are committed at once, or when the test says so.</summary>
 internal sealed class MemoryStore : IDataStore

@@ -1,7 +1,7 @@
 using ClusterActors.Actors.Configuration;
 using ClusterActors.Core.Configuration;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Loads configurations on a machine called "box" whose environment is what the test says.</summary>
 internal static class Loading

@@ -2,7 +2,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.TestKit.Xunit2;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Akka's TestKit, whose waits last as long as all others in the tests. Its own default of 3 s is too short for a busy machine.</summary>
 public abstract class ActorKit : TestKit

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Akka.Actor;
 
-namespace ClusterActors.TestHarness;
+namespace ClusterActors.ActorTestKit;
 
 /// <summary>Stands for another actor: keeps what it is told for the test, which answers in its place.</summary>
 internal sealed class ScriptedActor
