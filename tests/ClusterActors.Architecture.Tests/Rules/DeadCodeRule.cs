@@ -15,11 +15,16 @@ internal static class DeadCodeRule
             .SelectMany(caller => caller.Body.Instructions.Select(instruction => instruction.Operand).OfType<MethodReference>().Except([caller]))
             .Where(callee => callee.DeclaringType.Scope.Name.StartsWith("ClusterActors", StringComparison.Ordinal))
             .Distinct().Select(callee => callee.Resolve()?.FullName).ToHashSet();
+
+        // Reflection finds a method by its name.
+        var textsOfFolder = types.GroupBy(type => type.Namespace).ToDictionary(folder => folder.Key, folder => folder.SelectMany(TextsOf).ToHashSet());
         return
         [
-            .. types.SelectMany(type => type.WithNested()).Where(type => !IsGenerated(type)).SelectMany(type => type.Methods)
-                .Where(method => NeedsCaller(method) && !called.Contains(method.FullName) && !IsNamedInText(method) && !IsGetterOfSetter(method))
-                .Select(method => $"{NameOf(method.DeclaringType)}.{method.Name}").Distinct().Order(StringComparer.Ordinal),
+            .. from type in types
+               from method in type.WithNested().SelectMany(each => each.Methods)
+               where NeedsCaller(method) && !IsGetterOfSetter(method)
+               where !called.Contains(method.FullName) && !textsOfFolder[type.Namespace].Contains(method.Name)
+               select $"{NameOf(method.DeclaringType)}.{method.Name}",
         ];
     }
 
@@ -30,9 +35,8 @@ internal static class DeadCodeRule
         && !(method.IsAbstract && !method.DeclaringType.IsInterface && method.DeclaringType.HasInterfaces)
         && !((method.IsPublic || method.IsFamily || method.IsFamilyOrAssembly) && IsVisible(method.DeclaringType));
 
-    /// <summary>Reflection finds a method by its name.</summary>
-    private static bool IsNamedInText(MethodDefinition method) =>
-        method.DeclaringType.Bodies().Any(other => other.Body.Instructions.Any(instruction => method.Name.Equals(instruction.Operand)));
+    private static IEnumerable<string> TextsOf(TypeDefinition type) =>
+        type.Bodies().SelectMany(method => method.Body.Instructions).Select(instruction => instruction.Operand).OfType<string>();
 
     /// <summary>A property should not be write-only. Its setter needs a caller.</summary>
     private static bool IsGetterOfSetter(MethodDefinition method) =>
