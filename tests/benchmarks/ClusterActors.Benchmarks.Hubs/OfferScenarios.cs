@@ -1,4 +1,5 @@
 using System.Runtime;
+using System.Text;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.Builder;
@@ -6,10 +7,13 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.Benchmarks.Hubs;
 
-/// <summary>Compares a command through <c>MapRoomHub</c> with one through a hand-written hub method. Each client has a room of its own.</summary>
-internal sealed class OfferScenarios(Scenarios scenarios, Servers offering)
+/// <summary>Compares a page's command through <c>MapRoomHub</c> with a hand-written hub method, or with a baseline. Each client has its own room.</summary>
+internal sealed class OfferScenarios(Servers offering, Servers peer)
 {
     private const int Connections = 64;
+    private const string CallAlone = "ClusterActors.CallAlone";
+    private const string CallInOrder = "ClusterActors.CallInOrder";
+    private const string CallOfVersion016 = "ClusterActors.Call";
 
     public static void Map(WebApplication app) => app.MapRoomHub<TallyHub>("/hub", offer =>
     {
@@ -19,29 +23,43 @@ internal sealed class OfferScenarios(Scenarios scenarios, Servers offering)
 
     public async Task RunAsync()
     {
-        await CompareAsync("any", goal: 1.1);
-
-        // The hand-written method does not ask whether its room exists.
-        await CompareAsync("existing", goal: 1.5);
+        await CompareAsync("any", CallAlone);
+        await CompareAsync("any", CallInOrder);
+        await CompareAsync("existing", CallAlone);
     }
 
-    private Task CompareAsync(string type, double goal) => scenarios.CompareCpuAsync($"CPU per command, {type} id", goal, depth: 1, async servers =>
+    private Task CompareAsync(string type, string method)
     {
-        var clients = await HubClients.ConnectAsync(servers.Ports, Connections);
-        return (clients, await Task.WhenAll(clients.Select(client => PrepareAsync(client, type, isOffered: servers == offering))));
-    });
+        // The hand-written method does not ask whether its room exists.
+        var goal = type == "existing" && !peer.IsBaseline ? 1.5 : 1.1;
+        var methodOfPeer = peer.IsBaseline ? CallOfVersion016 : nameof(TallyHub.Count);
+        return new Scenarios(Mode.Offers, offering, peer).CompareCpuAsync($"CPU per command, {type} id, {method}", goal, depth: 1, async servers =>
+        {
+            var clients = await HubClients.ConnectAsync(servers.Ports, Connections);
+            return (clients, await Task.WhenAll(clients.Select(client => PrepareAsync(client, type, servers == offering ? method : methodOfPeer))));
+        });
+    }
 
-    private static async Task<Func<ValueTask>> PrepareAsync(HubClient client, string type, bool isOffered)
+    /// <summary>Returns a loop that sends the messages of live.js. That never ends its empty upload, and gives each one a new id.</summary>
+    private static async Task<Func<ValueTask>> PrepareAsync(HubClient client, string type, string method)
     {
         var (page, number, count) = (Guid.NewGuid().ToString("N"), 0, new { by = "Ann", amount = 1 });
         await client.CallAsync(nameof(TallyHub.Create), page);
         return async () =>
         {
             var key = $"command({page},{++number},{number})";
-            await client.SendAsync(isOffered
-                ? HubClient.Call("ClusterActors.Call", type, page, nameof(Count), count, key)
-                : HubClient.Call(nameof(TallyHub.Count), page, count, key));
-            await client.ReceiveAsync();
+            await client.SendAsync(method switch
+            {
+                CallAlone => HubClient.Call(method, type, page, nameof(Count), count, key, false),
+                CallInOrder => HubClient.CallWithUpload(method, streamId: $"{number}", type, page, nameof(Count), count, key, false),
+                CallOfVersion016 => HubClient.Call(method, type, page, nameof(Count), count, key),
+                _ => HubClient.Call(method, page, count, key),
+            });
+
+            // A refusal is a result too, and costs less than a save.
+            var reply = await client.ReceiveAsync();
+            if (reply.Span.IndexOf("\"total\":"u8) < 0)
+                throw new IOException($"{method} has not returned a tally: {Encoding.UTF8.GetString(reply.Span)}");
         };
     }
 }

@@ -62,21 +62,21 @@ try
         return 0;
     }
 
+    var baseline = Environment.GetEnvironmentVariable("HUBS_BASELINE") is { Length: > 0 } path ? path : null;
     if (args is ["offers"])
     {
-        using Servers offering = Servers.Fleet(Mode.Offers, 1), handWritten = Servers.Fleet(Mode.Offers, 1);
-        await Task.WhenAll(offering.ReadyAsync(), handWritten.ReadyAsync());
-        await new OfferScenarios(new Scenarios(Mode.Offers, offering, handWritten), offering).RunAsync();
+        using Servers offering = Servers.Fleet(Mode.Offers, 1), peer = Servers.Fleet(Mode.Offers, 1, baseline);
+        await Task.WhenAll(offering.ReadyAsync(), peer.ReadyAsync());
+        await new OfferScenarios(offering, peer).RunAsync();
         return 0;
     }
 
-    var baseline = Environment.GetEnvironmentVariable("HUBS_BASELINE");
     foreach (var mode in Chosen(Mode.All, mode => mode.Name))
     {
         foreach (var setUp in Chosen(parts, part => part.Name).GroupBy(part => part.Servers))
         {
             using var fleet = Servers.Fleet(mode, setUp.Key);
-            using var peer = string.IsNullOrEmpty(baseline) ? Servers.Kestrel(setUp.Key) : Servers.Fleet(mode, setUp.Key, baseline);
+            using var peer = baseline is null ? Servers.Kestrel(setUp.Key) : Servers.Fleet(mode, setUp.Key, baseline);
             await Task.WhenAll(fleet.ReadyAsync(), peer.ReadyAsync());
             foreach (var part in setUp)
                 await part.Run(new Scenarios(peer.IsBaseline ? mode.AgainstBaseline() : mode, fleet, peer));
