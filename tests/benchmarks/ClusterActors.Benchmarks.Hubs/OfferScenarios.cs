@@ -1,5 +1,6 @@
 using System.Runtime;
 using System.Text;
+using System.Text.Json;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using Microsoft.AspNetCore.Builder;
@@ -45,9 +46,11 @@ internal sealed class OfferScenarios(Servers offering, Servers peer)
     {
         var (page, number, count) = (Guid.NewGuid().ToString("N"), 0, new { by = "Ann", amount = 1 });
         await client.CallAsync(nameof(TallyHub.Create), page);
+        await client.SendAsync(HubClient.Encode(new { type = 4, invocationId = "0", target = "ClusterActors.User", arguments = Array.Empty<object>() }));
+        var userTag = JsonElement.Parse((await client.ReceiveAsync()).Span).GetProperty("item").GetString();
         return async () =>
         {
-            var key = $"command({page},{++number},{number})";
+            var key = $"command({page}-user-{userTag},{++number},{number})";
             await client.SendAsync(method switch
             {
                 CallAlone => HubClient.Call(method, type, page, nameof(Count), count, key, false),
