@@ -18,6 +18,14 @@ namespace ClusterActors.SignalR;
 /// </remarks>
 internal static partial class CommandUsers
 {
+    /// <summary>A user with its tag. A connection keeps it, so that its commands need no hash.</summary>
+    public sealed class TaggedUser(string user)
+    {
+        public string User => user;
+
+        public string Tag { get; } = TagOf(user);
+    }
+
     public const string Method = "ClusterActors.User";
 
     /// <summary>Returns the user of a connection for <see cref="TagOf"/>. The same user in another tenant would reach other rooms, so it differs.</summary>
@@ -27,9 +35,12 @@ internal static partial class CommandUsers
     public static string TagOf(string? user) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user ?? "")), 0, 8);
 
     /// <exception cref="RoomException">The key of a command names another user.</exception>
-    public static void Check(string key, string? user)
+    public static void Check(string key, string user)
     {
-        if (TaggedKey().IsMatch(key) && !key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(TagOf(user)))
+        if (!TaggedKey().IsMatch(key))
+            return;
+        var tag = RoomProtocol.AnnouncedUser is { } announced && announced.User == user ? announced.Tag : TagOf(user);
+        if (!key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(tag))
             throw new RoomException(RoomError.Refused, "The login has changed since the command was given.") { Code = "user-changed" };
     }
 

@@ -44,9 +44,13 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
 
     private StreamLimit? _streams;
     private string? _userStream;
+    private CommandUsers.TaggedUser? _announced;
 
     /// <summary>Whether this protocol has parsed the invocation that the calling code handles, also from inside a protocol of the application.</summary>
     public static bool IsInUse => Reader.Value is not null;
+
+    /// <summary>The user whose tag the client of that invocation has received, if it has asked for one.</summary>
+    public static CommandUsers.TaggedUser? AnnouncedUser => Reader.Value?._announced;
 
     /// <summary>The connection, once SignalR knows its user.</summary>
     public HubCallerContext? Context { get; set; }
@@ -109,7 +113,7 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
         {
             _ when RoomRefusals.ErrorFor(message) is { } error => (inner, error),
             CompletionMessage { Error: not null, InvocationId: { } id } when id == _userStream && Context is { } context =>
-                (inner, new StreamItemMessage(id, CommandUsers.TagOf(CommandUsers.UserOf(context)))),
+                (inner, new StreamItemMessage(id, (_announced = new(CommandUsers.UserOf(context))).Tag)),
             _ when inner is JsonHubProtocol => (inner, message),
             StreamItemMessage { Item: RoomChange } => (forJson, message),
             StreamItemMessage { Item: { } item, InvocationId: { } id } when shared.History.NeedsSystemJson(item.GetType()) =>

@@ -73,7 +73,8 @@ internal static class JsonParts
         : sibling.Options.GetTypeInfo(type);
 
     /// <summary>Whether a type is an option of F#, whose JSON is null or that of its value.</summary>
-    public static bool IsOption(Type type) => type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" };
+    public static bool IsOption(Type type) =>
+        type.IsGenericType && type is { Namespace: "Microsoft.FSharp.Core", Name: "FSharpOption`1" or "FSharpValueOption`1" };
 
     private static IEnumerable<JsonPart> MembersOf(JsonObject members, JsonTypeInfo contract)
     {

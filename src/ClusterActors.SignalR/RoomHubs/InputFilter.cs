@@ -24,6 +24,14 @@ internal sealed record InputShape(Dictionary<string, Type> Members, HashSet<stri
 /// <param name="output">The options that describe what pages receive.</param>
 internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOptions output)
 {
+    /// <summary>One walk through an input. Without a writer, it only checks.</summary>
+    private sealed class Pass(Utf8JsonWriter? writer)
+    {
+        public Utf8JsonWriter? Writer => writer;
+
+        public bool HasRemoved { get; set; }
+    }
+
     // It stands for any JSON that no contract describes.
     private static readonly Type Opaque = typeof(JsonElement);
 
@@ -32,13 +40,13 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
     public InputShape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, self) => self.FindShape(type), this);
 
     /// <exception cref="RoomException">The JSON has a number that may have been rounded, or an invalid name.</exception>
-    public ReadOnlyMemory<byte> Apply(JsonElement json, Type type)
+    public ReadOnlySpan<byte> Apply(JsonElement json, Type type)
     {
-        var copy = new ArrayBufferWriter<byte>(JsonMarshal.GetRawUtf8Value(json).Length);
-        using var writer = new Utf8JsonWriter(copy);
+        // Most inputs lose nothing, so the first pass writes no copy.
+        var check = new Pass(writer: null);
         try
         {
-            if (Copy(json, type, writer) is { } fault)
+            if (Copy(json, type, check) is { } fault)
                 throw fault.ToRefusal();
         }
         catch (InvalidOperationException)
@@ -46,8 +54,12 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
             throw new InputFault("", "A name is not valid Unicode.").ToRefusal();
         }
 
-        writer.Flush();
-        return copy.WrittenMemory;
+        if (!check.HasRemoved)
+            return JsonMarshal.GetRawUtf8Value(json);
+        var copy = new ArrayBufferWriter<byte>(JsonMarshal.GetRawUtf8Value(json).Length);
+        using (var writer = new Utf8JsonWriter(copy))
+            _ = Copy(json, type, new Pass(writer));
+        return copy.WrittenSpan;
     }
 
     // A nullable struct and an option of F# have the JSON of their value.
@@ -100,34 +112,34 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
         }
     }
 
-    private InputFault? Copy(JsonElement json, Type type, Utf8JsonWriter writer)
+    private InputFault? Copy(JsonElement json, Type type, Pass pass)
     {
         if (json.ValueKind is JsonValueKind.Object or JsonValueKind.Array)
         {
             var contract = input.GetTypeInfo(ValueTypeOf(type));
-            return json.ValueKind == JsonValueKind.Object ? CopyObject(json, contract, writer) : CopyArray(json, contract.ElementType ?? Opaque, writer);
+            return json.ValueKind == JsonValueKind.Object ? CopyObject(json, contract, pass) : CopyArray(json, contract.ElementType ?? Opaque, pass);
         }
 
         if (json.ValueKind == JsonValueKind.Number && !ExactNumbers.IsSafe(json) && !IsFloatingPoint(type))
             return new("", ExactNumbers.Remedy);
-        writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(json), skipInputValidation: true);
+        pass.Writer?.WriteRawValue(JsonMarshal.GetRawUtf8Value(json), skipInputValidation: true);
         return null;
     }
 
-    private InputFault? CopyArray(JsonElement json, Type itemType, Utf8JsonWriter writer)
+    private InputFault? CopyArray(JsonElement json, Type itemType, Pass pass)
     {
-        writer.WriteStartArray();
+        pass.Writer?.WriteStartArray();
         foreach (var (index, item) in json.EnumerateArray().Index())
         {
-            if (Copy(item, itemType, writer) is { } fault)
+            if (Copy(item, itemType, pass) is { } fault)
                 return fault.Under($"[{index}]");
         }
 
-        writer.WriteEndArray();
+        pass.Writer?.WriteEndArray();
         return null;
     }
 
-    private InputFault? CopyObject(JsonElement json, JsonTypeInfo contract, Utf8JsonWriter writer)
+    private InputFault? CopyObject(JsonElement json, JsonTypeInfo contract, Pass pass)
     {
         string? discriminator = null;
         if (contract.PolymorphismOptions is { } polymorphism && json.TryGetProperty(polymorphism.TypeDiscriminatorPropertyName, out var tag)
@@ -137,7 +149,7 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
         }
 
         var shape = contract.Kind == JsonTypeInfoKind.Object ? ShapeOf(contract.Type) : null;
-        writer.WriteStartObject();
+        pass.Writer?.WriteStartObject();
         foreach (var member in json.EnumerateObject())
         {
             var name = member.Name;
@@ -145,15 +157,16 @@ internal sealed class InputFilter(JsonSerializerOptions input, JsonSerializerOpt
             if (type is null && name != discriminator && shape is not null
                 && (shape.Computed.Contains(name) || shape.Tags.Any(own => own.Name == name && IsTag(member.Value, own.Value))))
             {
+                pass.HasRemoved = true;
                 continue;
             }
 
-            writer.WritePropertyName(name);
-            if (Copy(member.Value, type ?? Opaque, writer) is { } fault)
+            pass.Writer?.WritePropertyName(name);
+            if (Copy(member.Value, type ?? Opaque, pass) is { } fault)
                 return fault.Under($".{name}");
         }
 
-        writer.WriteEndObject();
+        pass.Writer?.WriteEndObject();
         return null;
     }
 }

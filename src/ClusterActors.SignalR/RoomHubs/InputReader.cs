@@ -71,7 +71,7 @@ internal sealed class InputReader
     /// <exception cref="RoomException">The input does not fit its type, or the input or the call breaks a validation rule.</exception>
     public TCall ReadCall<TInput, TCall>(JsonElement json, AnnotatedType type, Func<TInput, PageCaller, TCall> create, PageCaller caller)
     {
-        var input = Deserialize<TInput>(Filter.Apply(json, typeof(TInput)).Span);
+        var input = Deserialize<TInput>(Filter.Apply(json, typeof(TInput)));
         if ((FindFault(input, type) ?? _validator.FindFault(input)) is { } ofInput)
             throw ofInput.ToRefusal();
         var call = create(input!, caller);

@@ -85,11 +85,12 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         var hasMembers = !RoomContracts.IsFramework(type) || type.IsAssignableTo(typeof(ITuple)) || type.Name == typeof(KeyValuePair<,>).Name;
         if (IsLeaf(type) || !(hasItems || hasMembers))
             return null;
-        return new(
+        var plan = new Plan(
             hasMembers ? [.. MembersOf(type)] : [],
             [.. type.GetCustomAttributes<ValidationAttribute>()],
             hasItems,
             hasItems && type.IsValueType ? RuntimeHelpers.GetUninitializedObject(type) : null);
+        return plan is { Members: [], Rules: [], HasItems: false } && !type.IsAssignableTo(typeof(IValidatableObject)) ? null : plan;
     }
 
     private IEnumerable<Member> MembersOf(Type type)
