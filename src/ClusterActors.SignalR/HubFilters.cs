@@ -41,5 +41,7 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         }
 
         options.AddFilter(new HubMeasurement());
+        if (hasRooms)
+            options.AddFilter(new FilteredMethods());
     }
 }

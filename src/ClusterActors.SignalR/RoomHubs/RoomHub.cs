@@ -20,10 +20,14 @@ namespace ClusterActors.RoomHubs;
 /// <summary>The hub of <see cref="RoomHubEndpoints.MapRoomHub"/>. Derive from it to add methods of your own to the same connection.</summary>
 /// <remarks>
 /// It accepts only the JSON protocol. A page's calls to one room run in order. Its calls to different rooms, and your own methods, run concurrently.
-/// Hub filters see the methods of this class, such as <c>CallRoomAsync</c>. Their names on the wire begin with <c>ClusterActors.</c>.
+/// Hub filters see each call as <c>CallRoomAsync</c> with six arguments, each watch as <c>WatchRoomAsync</c> with four, each read of a history as
+/// <c>FollowRoomAsync</c>, and presence as <c>WatchPresenceInRoomAsync</c>. The first three arguments are always the services, the type and the id.
 /// </remarks>
 public class RoomHub : Hub
 {
+    /// <summary>The client's arguments, if <see cref="FilteredMethods"/> has shown another method to the filters.</summary>
+    internal IReadOnlyList<object?>? VariantArguments { get; set; }
+
     private RoomOffers Offers => Context.Features.Get<RoomOffers>()!;
 
     /// <summary>Serves the function <c>call</c> of a page. Its reply has the room's version.</summary>
@@ -140,6 +144,33 @@ public class RoomHub : Hub
         return new OfferPolicy(presence, Context, room.Id).Guard(changes, services);
     }
 
+    /// <summary>Continues a call after the hub's filters. Clients cannot invoke it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName(nameof(CallRoomAsync))]
+    public Task<object?> ContinueCallOfRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key) =>
+        VariantArguments is [_, _, _, _, _, _, bool follows, ..]
+            ? CallRoomAsync(services, type, id, name, input, key, follows)
+            : CallRoomAsync(services, type, id, name, input, key);
+
+    /// <summary>Continues a watch after the hub's filters. Clients cannot invoke it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName(nameof(WatchRoomAsync))]
+    public Task<IAsyncEnumerable<RoomChange>> ContinueWatchOfRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
+        WatchRoomAsync(services, type, id, withVersions: VariantArguments is [.., true, _], cancellation);
+
+    /// <summary>Continues a read of a history after the hub's filters. Clients cannot invoke it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName(nameof(FollowRoomAsync))]
+    public Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ContinueFollowOfRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation) =>
+        VariantArguments is not [.., var before, int limit, _] ? FollowRoomAsync(services, type, id, after, cancellation)
+        : after == 0 ? ReadOlderEntriesOfRoomAsync(services, type, id, (long?)before, limit, cancellation)
+        : throw Refusal("A hub filter allows only a part of this history, so you cannot read its older entries.", "forbidden");
+
+    internal static RoomException NotOffered(string subject) => Refusal($"The server does not offer {subject}.", "not-offered");
+
     internal static RoomException Refusal(string reason, string code) => new(RoomError.Refused, reason) { Code = code };
 
     /// <summary>Checks a new connection, and gives it its endpoint and offers. The request may end before the connection does.</summary>
@@ -170,8 +201,6 @@ public class RoomHub : Hub
             _ => room?.Calls.GetValueOrDefault(arguments[3] as string ?? ""),
         };
     }
-
-    private static RoomException NotOffered(string subject) => Refusal($"The server does not offer {subject}.", "not-offered");
 
     private OfferedRoom RoomOf(string? type) => Offers.Rooms.GetValueOrDefault(type ?? "") ?? throw NotOffered($"the room {Wording.Quote(type ?? "")}");
 
