@@ -53,25 +53,29 @@ export type RoomClientRef<R extends { calls: object }> = {
     optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
   }>): Promise<PartOf<R["calls"][N], "reply">>;
 } & (R extends { view: infer V } ? {
-  watch(onView: (view: V) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+  watch(onView: (view: V) => void, options?: RoomClientStreamOptions): () => void;
   readonly view: RoomClientStore<{ view: V | undefined; error: RoomClientError | undefined }>;
 } : {}) & (R extends { entry: infer E } ? {
-  follow(onEntry: (entry: E, number: number) => void, options?: {
+  follow(onEntry: (entry: E, number: number) => void, options?: RoomClientStreamOptions & {
     after?: number;
     last?: number;
     onReplaced?: (entry: E, number: number) => void;
     onErased?: (number: number) => void;
     onTrimmed?: (first: number) => void;
-    onError?: (error: RoomClientError) => void;
   }): () => void;
   older(options?: { before?: number; limit?: number } & RoomClientOptions): Promise<{ number: number; value: E }[]>;
 } : {}) & (R extends { presence: infer P } ? {
-  presence(onUsers: (users: P) => void, options?: { onError?: (error: RoomClientError) => void }): () => void;
+  presence(onUsers: (users: P) => void, options?: RoomClientStreamOptions): () => void;
 } : {});
 
 export type RoomClientArguments<I, O = RoomClientOptions> = {} extends I ? [input?: I, options?: O] : [input: I, options?: O];
 
 export type RoomClientOptions = { timeout?: number; signal?: { readonly aborted: boolean } };
+
+export type RoomClientStreamOptions = {
+  onError?: (error: RoomClientError) => void;
+  onStatus?: (status: "live" | "reconnecting" | "refused", error?: RoomClientError) => void;
+};
 
 export type RoomClientStore<T> = { get(): T; subscribe(listener: () => void): () => void };
 

@@ -30,6 +30,7 @@ await startWithRetry(connection);
 const reply: number = await account.call("Deposit", { amount: 5, note: "first" }, { optimistic: view => ({ ...view, balance: view.balance + 5 }) });
 if (balance !== reply) throw new Error(`The view has ${balance} after the reply ${reply}.`);
 await until(() => notes.get(1) === "first");
+await new Promise(resolve => account.watch(() => { }, { onStatus: status => status === "live" && resolve(status) }));
 await account.call("Strike", { number: 1 });
 await until(() => notes.size === 0);
 const put: string = await rooms.get("cart").call("Put", { name: "tea" });
