@@ -33,7 +33,7 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     private readonly List<CallPosition> _leaving = [];
 
     // The calls that the room's previous actor may have sent.
-    private readonly HashSet<OneWayCall> _inherited = [.. room.Committed.Relations.Heads];
+    private readonly HashSet<OneWayCall> _inherited = [.. MayHaveBeenSent(room.Committed.Relations.Outgoing)];
 
     // That actor had the alarm index wake it every few seconds for those calls.
     private readonly long _inheritedAt = room.Committed.Indexed?.Due ?? 0;
@@ -96,6 +96,10 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
         RoomException { Error: RoomError.Overloaded, ExceptionType: RoomReply.MemoryType } => call.Problem is not null,
         _ => failure is RoomException { Error: RoomError.Failed or RoomError.Refused or RoomError.Unknown or RoomError.TooLarge or RoomError.Cycle },
     };
+
+    /// <summary>Returns the first call of each stream, and the later ones that may have left while confirmations were postponed.</summary>
+    private static IEnumerable<OneWayCall> MayHaveBeenSent(ImmutableArray<OneWayCall> stored) =>
+        stored.Where(call => !call.IsSetAside).GroupBy(call => call.Stream).SelectMany(calls => calls.Take(1 + ((stored.Length - 1) / CallsPerPostponed)));
 
     private void StartDue(ImmutableArray<OneWayCall> committed, long now)
     {

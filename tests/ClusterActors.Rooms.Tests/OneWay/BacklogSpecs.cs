@@ -57,5 +57,37 @@ public sealed class BacklogSpecs
         Assert.Equal(string.Concat(Enumerable.Range(0, Calls).Select(number => $"{number} ")), text);
     }
 
-    private async Task<RoomRelations> SenderAsync() => RoomRecordJson.Read((await _store.ReadAsync(RoomHarness.Key, default))!.Json, out _).Relations;
+    // Otherwise a call that kills its process would do so after each start, and would never be set aside.
+    [Theory]
+    [InlineData(5)]
+    [InlineData(22)]
+    public async Task The_call_that_was_running_in_a_crash_is_counted_before_it_runs_again(int fatal)
+    {
+        var (script, reached) = (new Script(), RoomHarness.Gate());
+        var add = script.Step(room => room.Add());
+        var hang = script.Step(async (_, _) =>
+        {
+            reached.TrySetResult();
+            await RoomHarness.Gate().Task;
+            return "";
+        });
+
+        await CrashAsync(room => Array.ForEach([.. Enumerable.Range(0, Calls)], number => room.Send("b", number == fatal ? hang : add)));
+        reached = RoomHarness.Gate();
+        await CrashAsync(_ => { });
+
+        Assert.Equal(1, Assert.Single((await RecordAsync(RoomHarness.Key with { Id = "b" })).Unfinished).Value.Runs);
+
+        async Task CrashAsync(Action<ScriptRoom> step)
+        {
+            await using var rooms = new RoomHarness(_store, script: script);
+            await rooms.RunAsync(step);
+            await reached.Task.WaitAsync(Eventually.Limit);
+            rooms.Store.Outage = new IOException("The instance has crashed.");
+        }
+    }
+
+    private async Task<RoomRelations> SenderAsync() => (await RecordAsync(RoomHarness.Key)).Relations;
+
+    private async Task<RoomRecord> RecordAsync(RoomKey room) => RoomRecordJson.Read((await _store.ReadAsync(room, default))!.Json, out _);
 }
