@@ -56,8 +56,7 @@ internal sealed class RoomRef : IRoomRef
     private RoomKey Key => new(_type.Name, Id);
 
     /// <summary>The caller of a request that is made now. By default, jobs and the turns that no user has called act for the server.</summary>
-    private Caller CurrentCaller =>
-        Caller.Kind == CallerKind.None && (Attempt is not null || IsInTurnOfServer || (_type.HasRules && JobScope.IsActive)) ? Caller.Server : Caller;
+    private Caller CurrentCaller => Caller.Kind == CallerKind.None && (Attempt is not null || IsInTurnOfServer || JobScope.IsActive) ? Caller.Server : Caller;
 
     // A user may choose the target of a turn, and must not get past its rules in that way, or past those of a room that the target calls.
     private static bool IsInTurnOfServer => RoomTurn.Current is { IsOver: false } turn && AccessRules.CallerOf(turn.Request).Kind == CallerKind.Server;

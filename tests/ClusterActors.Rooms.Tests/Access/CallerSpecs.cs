@@ -46,6 +46,25 @@ public class CallerSpecs
         Assert.Equal(["hi"], (await club.AsServer().ReadHistoryAsync<string>()).Select(entry => entry.Value));
     }
 
+    [Fact]
+    public async Task A_job_reaches_a_room_with_rules_through_one_without()
+    {
+        await using var rooms = StartWithScript();
+        var club = rooms.Runtime.Get<ClubRoom>("a");
+        var say = rooms.Script.Step(async (_, cancel) => await club.CallAsync(new Say("hi"), cancel) ?? "server");
+        var called = new TaskCompletionSource<Task>(TaskCreationOptions.RunContinuationsAsynchronously);
+        rooms.Script.OnJob = (_, cancel) =>
+        {
+            called.TrySetResult(rooms["b"].CallAsync(say, cancel));
+            return called.Task.Unwrap();
+        };
+
+        await rooms.Room.As("eve").CallAsync(rooms.Script.Step(room => room.Jobs.Start("say", new Work())));
+        await called.Task.Unwrap().WaitAsync(Eventually.Limit);
+
+        Assert.Equal(["hi"], (await club.AsServer().ReadHistoryAsync<string>()).Select(entry => entry.Value));
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
