@@ -22,7 +22,7 @@ internal sealed class ChangeCheck(JsonTypeInfo contract, bool mayVary)
     private const int MinTrailedBytes = 2048;
 
     private readonly ValueComparer _comparer = new(contract.Options, comparesCopies: true);
-    private readonly FieldWalks _walks = new(contract.Options);
+    private readonly FieldWalks _walks = new();
 
     /// <summary>Returns the snapshot of a state whose JSON is known.</summary>
     /// <param name="state">The state.</param>

@@ -21,13 +21,13 @@ internal static class DeepImmutable
     ];
 
     /// <param name="type">The declared type.</param>
-    /// <param name="stored">The options that store its values, which limit their derived types.</param>
-    public static bool Is(Type type, JsonSerializerOptions stored) => Is(type, stored, []);
+    /// <param name="stored">The options that store its values, which limit their derived types. Without them, only sealed classes count.</param>
+    public static bool Is(Type type, JsonSerializerOptions? stored = null) => Is(type, stored, []);
 
     /// <summary>Lists the instance fields of a type, with those that it inherits.</summary>
     public static IEnumerable<FieldInfo> FieldsOf(Type? type) => type is null ? [] : type.GetFields(RoomContracts.Declared).Concat(FieldsOf(type.BaseType));
 
-    private static bool Is(Type type, JsonSerializerOptions stored, HashSet<Type> seen)
+    private static bool Is(Type type, JsonSerializerOptions? stored, HashSet<Type> seen)
     {
         if (type.IsPrimitive || type.IsEnum || Simple.Contains(type) || !seen.Add(type))
             return true;
@@ -40,14 +40,14 @@ internal static class DeepImmutable
     }
 
     /// <summary>Returns the classes that a value of a type can have; <see langword="null"/> if they are not known.</summary>
-    private static IEnumerable<Type>? ClassesOf(Type type, JsonSerializerOptions stored)
+    private static IEnumerable<Type>? ClassesOf(Type type, JsonSerializerOptions? stored)
     {
         if (type.IsSealed)
             return [type];
         try
         {
             // A value of any other class cannot be saved.
-            return !RoomContracts.IsFramework(type) && stored.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } contract
+            return !RoomContracts.IsFramework(type) && stored?.GetTypeInfo(type) is { Kind: JsonTypeInfoKind.Object } contract
                 ? (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(derived => derived.DerivedType).Append(type)
                 : null;
         }

@@ -3,7 +3,6 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
-using System.Text.Json;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -53,6 +52,9 @@ internal sealed class FieldTrail(FieldWalks walks)
     /// <summary>Notes an object in which nothing can change.</summary>
     public void Reference(object? value)
     {
+        // A walk that has failed, as in a cycle, still passes the rest of each enclosing collection.
+        if (!_matches)
+            return;
         if (_isRecording)
             _references.Add(value);
         else if (_referencesSeen >= _references.Count || _references[_referencesSeen++] != value)
@@ -126,15 +128,15 @@ internal sealed class FieldTrail(FieldWalks walks)
 }
 
 /// <summary>Compiles the code that passes the fields or items of a class to a <see cref="FieldTrail"/>. Thread-safe.</summary>
-/// <param name="stored">The options that store the state.</param>
-internal sealed class FieldWalks(JsonSerializerOptions stored)
+/// <remarks>It does not trust the serializer's list of derived types, because a converter or a private field can hold any other.</remarks>
+internal sealed class FieldWalks
 {
     private static readonly ParameterExpression Trail = Expression.Parameter(typeof(FieldTrail));
 
     private readonly ConcurrentDictionary<Type, Action<FieldTrail, object>?> _walks = new();
 
     /// <returns><see langword="null"/> if the class may have data that a walk cannot see.</returns>
-    public Action<FieldTrail, object>? Of(Type type) => _walks.GetOrAdd(type, static (each, walks) => walks.Compile(each), this);
+    public Action<FieldTrail, object>? Of(Type type) => _walks.GetOrAdd(type, Compile);
 
     private static bool HasReferences(Type type) =>
         (bool)typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.IsReferenceOrContainsReferences))!.MakeGenericMethod(type).Invoke(null, null)!;
@@ -145,7 +147,7 @@ internal sealed class FieldWalks(JsonSerializerOptions stored)
             ? type.GetInterface(typeof(IReadOnlyCollection<>).Name)?.GenericTypeArguments[0]
         : null;
 
-    private Action<FieldTrail, object>? Compile(Type type)
+    private static Action<FieldTrail, object>? Compile(Type type)
     {
         try
         {
@@ -159,12 +161,12 @@ internal sealed class FieldWalks(JsonSerializerOptions stored)
         }
     }
 
-    private Expression ContentOf(Expression value)
+    private static Expression ContentOf(Expression value)
     {
         var type = value.Type;
         if (type.IsValueType)
             return Note(value, isImmutable: false);
-        if (DeepImmutable.Is(type, stored))
+        if (DeepImmutable.Is(type))
             return Expression.Empty();
         if (ItemOf(type) is { } itemType)
         {
@@ -179,16 +181,16 @@ internal sealed class FieldWalks(JsonSerializerOptions stored)
             : FieldsOf(value, isImmutable: false);
     }
 
-    private BlockExpression FieldsOf(Expression value, bool isImmutable) => value.Type.IsDefined(typeof(InlineArrayAttribute))
+    private static BlockExpression FieldsOf(Expression value, bool isImmutable) => value.Type.IsDefined(typeof(InlineArrayAttribute))
         ? throw new NotSupportedException()
         : Expression.Block(typeof(void), DeepImmutable.FieldsOf(value.Type).Select(field => Note(Expression.Field(value, field), isImmutable)));
 
-    private Expression Note(Expression value, bool isImmutable)
+    private static Expression Note(Expression value, bool isImmutable)
     {
         var type = value.Type;
         if (!HasReferences(type))
             return Expression.Call(Trail, nameof(FieldTrail.Number), [type], value);
-        isImmutable = isImmutable || DeepImmutable.Is(type, stored);
+        isImmutable = isImmutable || DeepImmutable.Is(type);
         return type.IsValueType
             ? FieldsOf(value, isImmutable)
             : Expression.Call(Trail, isImmutable ? nameof(FieldTrail.Reference) : nameof(FieldTrail.Content), null, value);

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ClusterActors.Testing;
@@ -24,7 +25,10 @@ public sealed class LargeMutableStateSpecs
         ["bytes"] = board => board.Image[2] = 9,
         ["inside an immutable list"] = board => board.Pinned[0].Votes++,
         ["behind an interface"] = board => ((List<string>)board.Names).Add("bob"),
+        ["in a class that only a converter knows"] = board => ((Score<int>)board.Score).Value++,
     };
+
+    private interface IScore;
 
     private record struct Seat(string User, int Place);
 
@@ -37,6 +41,19 @@ public sealed class LargeMutableStateSpecs
         public DateTimeOffset? Due { get; set; }
 
         public Seat? Owner { get; set; } = new Seat("ann", 1);
+    }
+
+    private sealed class Score<T> : IScore
+    {
+        public T? Value { get; set; }
+    }
+
+    private sealed class ScoreConverter : JsonConverter<IScore>
+    {
+        public override IScore Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new Score<int> { Value = reader.GetInt32() };
+
+        public override void Write(Utf8JsonWriter writer, IScore value, JsonSerializerOptions options) => writer.WriteNumberValue(((Score<int>)value).Value);
     }
 
     private sealed class Board : IJsonOnSerializing
@@ -58,6 +75,9 @@ public sealed class LargeMutableStateSpecs
         public ImmutableArray<Card> Pinned { get; set; } = [new()];
 
         public IReadOnlyList<string> Names { get; set; } = new List<string> { "ann" };
+
+        [JsonConverter(typeof(ScoreConverter))]
+        public IScore Score { get; set; } = new Score<int>();
 
         public JsonObject? Extra { get; set; }
 
@@ -149,7 +169,7 @@ public sealed class LargeMutableStateSpecs
         Assert.Equal(1, (await room.GetStateAsync<Board>())!.Cards[7].Votes);
     }
 
-    private static string Json(Board? board) => System.Text.Json.JsonSerializer.Serialize(board);
+    private static string Json(Board? board) => JsonSerializer.Serialize(board);
 
     private static void Move(List<int> from, List<int> to)
     {
