@@ -61,6 +61,8 @@ public sealed class RawHubClient : IDisposable
     public async Task<string> ReadToEndAsync()
     {
         var text = new StringBuilder();
+        while (_unread.TryDequeue(out var unread))
+            text.Append(unread.GetRawText()).Append((char)Separator);
         try
         {
             while (await _socket.ReceiveAsync(_buffer.AsMemory(), _limit.Token) is { MessageType: not WebSocketMessageType.Close } part)
