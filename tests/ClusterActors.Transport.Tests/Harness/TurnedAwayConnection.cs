@@ -5,6 +5,6 @@ namespace ClusterActors.Transport.Tests.Harness;
 /// <summary>Closes its connection before it has begun.</summary>
 internal sealed class TurnedAwayConnection : TestConnection
 {
-    internal TurnedAwayConnection(Connection connection, Journal journal)
+    public TurnedAwayConnection(Connection connection, Journal journal)
         : base(connection, journal) => connection.Close();
 }

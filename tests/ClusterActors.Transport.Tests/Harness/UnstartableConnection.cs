@@ -5,7 +5,7 @@ namespace ClusterActors.Transport.Tests.Harness;
 /// <summary>Fails while it is created, or right after its connection is open.</summary>
 internal sealed class UnstartableConnection : TestConnection
 {
-    internal UnstartableConnection(Connection connection, Journal journal, bool opensFirst)
+    public UnstartableConnection(Connection connection, Journal journal, bool opensFirst)
         : base(connection, journal)
     {
         if (!opensFirst)
