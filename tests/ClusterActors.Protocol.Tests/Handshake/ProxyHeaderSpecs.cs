@@ -137,6 +137,6 @@ public class ProxyHeaderSpecs
         private static IPEndPoint Find(string opening, IPEndPoint from) =>
             ForwardedFor.Find(Bytes.Of(opening), from, IsTrusted, IsTrusted) ?? from;
 
-    private static bool IsTrusted(IPAddress address) => address.ToString().StartsWith("10.", StringComparison.Ordinal);
+        private static bool IsTrusted(IPAddress address) => address.ToString().StartsWith("10.", StringComparison.Ordinal);
     }
 }

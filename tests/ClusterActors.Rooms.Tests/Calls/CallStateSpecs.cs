@@ -89,7 +89,7 @@ public sealed class CallStateSpecs
     public void A_call_that_is_only_slow_or_whose_reply_is_queued_is_not_repeated_by_a_tick() => Assert.DoesNotContain(
         All,
         each => each.Sends && each is
-            { Cause: Whereabouts.ReplyIsQueued } or { Cause: Whereabouts.Unknown, From.State: { Phase: CallPhase.Sent, Kind: not RequestKind.Watch } });
+        { Cause: Whereabouts.ReplyIsQueued } or { Cause: Whereabouts.Unknown, From.State: { Phase: CallPhase.Sent, Kind: not RequestKind.Watch } });
 
     [Fact]
     public void No_attempt_follows_the_deadline_and_every_call_times_out()
