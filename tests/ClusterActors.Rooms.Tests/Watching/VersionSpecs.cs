@@ -71,12 +71,14 @@ public sealed class VersionSpecs : IAsyncLifetime
         var first = later.NextAsync();
         await Eventually.HoldsAsync(() => first.IsCompleted || _polls.Any(poll => poll.WantsVersion), "the worker has asked the room");
         _carryPush = arrive => arrive();
-        while (!first.IsCompleted)
-        {
-            if (stalled.TryDequeue(out var arrive))
-                arrive();
-            await Task.WhenAny(first, Task.Delay(1));
-        }
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                if (!first.IsCompleted && stalled.TryDequeue(out var arrive))
+                    arrive();
+                return first.IsCompleted;
+            },
+            "the new watch has its first view");
 
         Assert.Equal(1, CountIn(await first));
     }
