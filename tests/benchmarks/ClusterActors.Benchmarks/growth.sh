@@ -4,7 +4,7 @@
 GROWTH_KINDS=${GROWTH_KINDS:-console embedded postgresql}
 GROWTH_SIZES=${GROWTH_SIZES:-3 10 30} # ascending, from 3; the goal compares the last with the first
 GROWTH_IDLE=${GROWTH_IDLE:-5}         # seconds of idle time that count; groups send a heartbeat every 5
-GROWTH_LOGS=${GROWTH_LOGS:-$work}     # an existing directory for the logs of the nodes
+GROWTH_LOGS=${GROWTH_LOGS:-$root/artifacts/benchmarks} # keeps the last log of each kind
 
 growth() {
   local kind fleet status=0 program=$here/bin/Release/precompiled/ClusterActors.Benchmarks.dll
@@ -12,6 +12,7 @@ growth() {
 
   # Without precompiled code, 30 new nodes need more CPU than a small machine has.
   [[ -n $NO_BUILD ]] || dotnet publish -v quiet -nologo -p:PublishReadyToRun=true -o "${program%/*}" "$here" >&2 || return 1
+  mkdir -p "$GROWTH_LOGS" || return 1
   for kind in $GROWTH_KINDS; do
     case $kind in
       console | embedded) fleet=$kind ;;
@@ -28,6 +29,7 @@ growth() {
       tail -n 40 "$GROWTH_LOGS/growth-$kind.log" >&2
       status=1
     fi
+    say "  $kind: $(grep -o 'The longest pause: .*' "$GROWTH_LOGS/growth-$kind.log"). The log is $GROWTH_LOGS/growth-$kind.log"
     stop_all
   done
   return "$status"
@@ -59,6 +61,7 @@ growth_rows() {
   growth_row '  of the leader' leader_cpu
   growth_row 'rooms per node, of 1,000' rooms_min rooms_max
   growth_row 'members found unreachable so far; 0 unless the machine is overloaded' unreachable
+  growth_row 'longest pause of a process so far, s' pause
   growth_row 'join of the last node, s' join
   growth_row 'kill of the leader until another replies, s' takeover
   growth_row '  until all rooms reply' rooms_back

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using ClusterActors.Benchmarks.Fleets;
 using ClusterActors.Client;
@@ -40,12 +41,16 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
     private readonly Stopwatch _age = Stopwatch.StartNew();
     private readonly List<GrowthNode> _nodes = [];
     private readonly TaskCompletionSource _failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentQueue<(double Seconds, string Line)> _pauses = [];
     private volatile bool _hasKilled;
     private NodeProcess? _shared;
     private int _unreachable;
 
     /// <summary>How often a node has logged another as unreachable.</summary>
     public int Unreachable => Volatile.Read(ref _unreachable);
+
+    /// <summary>The longest pause of a process so far, with its line of the log.</summary>
+    public (double Seconds, string Line) LongestPause => _pauses.DefaultIfEmpty((Seconds: 0, Line: "none over 0.1 s")).MaxBy(pause => pause.Seconds);
 
     /// <summary>Fails when a process exits, or when a node loses its lease before the kill.</summary>
     public Task Failure => _failure.Task;
@@ -60,13 +65,16 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
 
     public void Log(string line)
     {
-        if (line.Contains(" cannot be reached (was ", StringComparison.Ordinal))
+        var timed = $"{_age.Elapsed.TotalSeconds:0.00} {line}";
+        if (PauseWatch.SecondsIn(line) is > 0 and var seconds)
+            _pauses.Enqueue((seconds, timed));
+        else if (line.Contains(" cannot be reached (was ", StringComparison.Ordinal))
             Interlocked.Increment(ref _unreachable);
         else if (line.EndsWith(NodeProcess.ExitLine, StringComparison.Ordinal))
             _failure.TrySetException(new InvalidDataException(line));
         else if (!_hasKilled && line.Contains("could not renew its lease", StringComparison.Ordinal))
             _failure.TrySetException(new InvalidDataException("A node has lost its lease. Stop other programs, or choose smaller sizes."));
-        Console.Error.WriteLine($"{_age.Elapsed.TotalSeconds:0.00} {line}");
+        Console.Error.WriteLine(timed);
     }
 
     /// <summary>Starts the missing nodes. Returns when each has served a call to a room.</summary>
@@ -146,7 +154,7 @@ internal sealed class GrowingFleet(bool isWeb, string? database) : IDisposable
 
     public void Dispose()
     {
-        Log("Stopping");
+        Log($"Stopping. The longest pause: {LongestPause.Line}");
         foreach (var process in Processes)
             process.Dispose();
         _nodes.ForEach(node => node.Client?.Dispose());

@@ -55,6 +55,7 @@ internal static class GrowthScenario
                 (figures["takeover"], figures["rooms_back"]) = (pauses[0], pauses[1]);
             }
 
+            figures["pause"] = fleet.LongestPause.Seconds;
             var line = string.Join(' ', figures.Select(figure => string.Create(CultureInfo.InvariantCulture, $"{figure.Key}={figure.Value:0.#}")));
             fleet.Log(line);
             Console.WriteLine(line);

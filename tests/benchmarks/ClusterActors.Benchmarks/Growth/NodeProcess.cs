@@ -53,6 +53,8 @@ internal sealed class NodeProcess : IDisposable
 
     public static int Run()
     {
+        PauseWatch.Start();
+
         // Nodes block pool threads while they start, which would starve the other nodes of this process.
         for (var count = 0; Console.ReadLine() is { } line; count++)
         {
