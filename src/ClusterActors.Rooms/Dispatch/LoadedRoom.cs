@@ -100,7 +100,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     public RoomRecord Committed { get; set; } = load.Record;
 
     /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
-    public bool MustStart { get; private set; } = !load.Record.Relations.Subscriptions.IsEmpty && load.Problem is null && type.State is not null;
+    public bool MustStart { get; private set; } =
+        load is { Problem: null, Record.Relations: { Subscriptions.IsEmpty: false, IsDeleted: false } } && type.State is not null;
 
     /// <summary>When <see cref="ConfirmMessages"/> is due, as in <see cref="RoomClock.Now"/>; <see cref="long.MaxValue"/> if it is not needed.</summary>
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
@@ -116,7 +117,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     public bool IsStarted { get; private set; }
 
     /// <summary>Whether the room was deleted and not called since. Its subscribers alone must not bring it back.</summary>
-    public bool IsDeleted { get; private set; }
+    public bool IsDeleted { get; private set; } = load.Record.Relations.IsDeleted;
 
     /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDue { get; private set; } = long.MaxValue;
@@ -161,6 +162,9 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         Record = ClockCorrection.Apply(_record, now, job => features.Jobs.LongestPauseOf(key, job));
         return !ReferenceEquals(before, _record);
     }
+
+    /// <summary>Whether a subscriber leaves a deleted room. Its turn starts the object itself, and leaves the room deleted.</summary>
+    public bool IsLateDeparture(RoomRequest? request) => IsDeleted && request?.Body is UnsubscribeRequest;
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
     public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
@@ -210,7 +214,6 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
         IsStarted = true;
         MustStart = false;
-        IsDeleted = false;
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesAlarms)
@@ -222,6 +225,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             _layout = _layout?.After(state);
         }
 
+        if (IsDeleted && !(_record.IsEmpty && turn.IsIncidental))
+            changesRecord |= MarkDeleted(false);
         if (turn.Kind == TurnKind.Alarm)
             _recheckAt = 0;
         if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
@@ -245,6 +250,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Dispose();
         }
 
+        if (turn.IsLateDeparture)
+            Dispose();
         if (turn.Kind == TurnKind.Alarm)
             _record = _record with { Alarms = _record.Alarms.SetItem(turn.Name, NextAttemptOf(turn)) };
 
@@ -284,7 +291,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         _layout = null;
         Problem = null;
         MustStart = false;
-        IsDeleted = true;
+        MarkDeleted(true);
         Dispose();
         FindNextDue();
     }
@@ -342,6 +349,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             PreviousEnded = ObjectEnded,
             Layout = _layout,
             Request = request,
+            IsLateDeparture = IsLateDeparture(request),
             Callers = callers,
             Deadline = request?.Deadline ?? _context.Caller.DeadlineAfter(_context.Clock.Now),
             EarlierSaves = earlierSaves,
@@ -349,6 +357,17 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Timers = _timers,
             Jobs = _record.Jobs,
         };
+
+    /// <returns>Whether the record has changed.</returns>
+    private bool MarkDeleted(bool isDeleted)
+    {
+        IsDeleted = isDeleted;
+        var isStored = isDeleted && !Relations.Subscriptions.IsEmpty;
+        if (Relations.IsDeleted == isStored)
+            return false;
+        Relations = Relations with { IsDeleted = isStored };
+        return true;
+    }
 
     private Alarm NextAttemptOf(RoomTurn failed) => _record.Alarms[failed.Name].AfterFailure(
         _context.Node.Now,

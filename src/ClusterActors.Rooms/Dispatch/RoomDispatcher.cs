@@ -368,7 +368,7 @@ internal sealed class RoomDispatcher : IDisposable
             _mailbox.Dequeue();
             _lastTurnWasDue = false;
         }
-        else if (!Loaded.IsStarted)
+        else if (!Loaded.IsStarted && !Loaded.IsLateDeparture(request))
         {
             _turns.Start(Loaded.NewTurn(null, next?.Callers ?? [], Outbox.Durable));
         }

@@ -75,6 +75,10 @@ internal sealed record RoomRelations(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableList<string>? Removed { get; init; }
 
+    /// <summary>Whether the room was deleted under its subscribers, and has not been used since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDeleted { get; init; }
+
     /// <summary>Whether the room has work to do even if nothing calls it.</summary>
     [JsonIgnore]
     public bool NeedsWake => !Subscriptions.IsEmpty || (!Outgoing.IsEmpty && Outgoing.Any(call => !call.IsSetAside));
@@ -218,7 +222,7 @@ internal sealed record RoomRelations(
     public int BytesAbove(long limit)
     {
         // JSON needs at most six bytes for a character. The constants cover the names and numbers of each kind of item.
-        var most = 128 + (128 * Incoming.Length) + (Removed?.Sum(connection => 3 + (6 * connection.Length)) ?? 0);
+        var most = 160 + (128 * Incoming.Length) + (Removed?.Sum(connection => 3 + (6 * connection.Length)) ?? 0);
         foreach (var call in Outgoing)
         {
             var characters = call.Type.Length + call.Id.Length + call.Call.Length + (call.Problem?.Length ?? 0) + (call.Trace?.Parent.Length ?? 0);

@@ -12,7 +12,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <code>
 /// { "format": 5, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
 ///   "alarms": { "name": [due, failures, origin] }, "alarmIds": { "name": [id, safeUntil] }, "indexed": [due, token],
-///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...] },
+///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...], "isDeleted": true },
 ///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
 ///   "keys": { "required": true, "lifetime": ms, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType, mayHaveEffects]],

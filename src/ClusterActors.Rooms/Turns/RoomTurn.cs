@@ -78,6 +78,12 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     /// <summary>The request of a call.</summary>
     public RoomRequest? Request { get; init; }
 
+    /// <inheritdoc cref="Dispatch.LoadedRoom.IsLateDeparture"/>
+    public bool IsLateDeparture { get; init; }
+
+    /// <summary>Whether it only serves a reader, or runs without a request. If it stores nothing, a deleted room stays deleted.</summary>
+    public bool IsIncidental => Body is null or CheckReaderRequest || IsQuery;
+
     /// <summary>The rooms that wait for this turn.</summary>
     public RoomKey[] Callers { get; init; } = [];
 
@@ -362,6 +368,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
             Activity = span?.Activity;
             try
             {
+                if (IsLateDeparture)
+                    await BeginLateDepartureAsync().ConfigureAwait(true);
                 if (kind != TurnKind.Start)
                     _state = new(this, type.State!);
                 Access?.CheckCaller();
@@ -480,13 +488,23 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         await Room.RunStartAsync(_cancel).ConfigureAwait(false);
     }
 
+    private async ValueTask BeginLateDepartureAsync()
+    {
+        if (Room is null)
+            await StartObjectAsync().ConfigureAwait(false);
+
+        // A start may announce its room to others, and this room does not come back.
+        Sent = null;
+        Deletes = true;
+    }
+
     // The turn may have changed a mutable state in place, so the object from before the turn will not do.
     private void Restore()
     {
         Object.Snapshot = null;
         try
         {
-            if (kind != TurnKind.Start)
+            if (kind != TurnKind.Start && !IsLateDeparture)
                 Room!.Restore(type.State!.Read(Record)?.Value);
         }
         catch (Exception failure)
