@@ -60,7 +60,7 @@ internal class HubPresence<THub>(FleetHub hub) : IHubPresence<THub>
     public async IAsyncEnumerable<PresenceChange> WatchAsync(string groupName, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
-        await foreach (var change in hub.GroupService.WatchAsync(hub.Names.OfGroup(groupName), cancellation).ConfigureAwait(false))
+        await foreach (var change in hub.Groups.WatchAsync(hub.Names.OfGroup(groupName), cancellation).ConfigureAwait(false))
             yield return new PresenceChange { Joined = change.Joined, Left = change.Left };
     }
 

@@ -65,7 +65,7 @@ internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
 
         cancellation.ThrowIfCancellationRequested();
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
-        var unconfirmed = await hub.GroupService.CloseAsync(GroupName.OfGroup(hub.Names.OfUser(user)), "", reason, cancellation)
+        var unconfirmed = await hub.Groups.CloseAsync(GroupName.OfGroup(hub.Names.OfUser(user)), "", reason, cancellation)
             .WaitAsync(cancellation).ConfigureAwait(false);
         CheckConfirmed(user, unconfirmed ?? throw Stopped());
     }
@@ -84,7 +84,7 @@ internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
         ArgumentNullException.ThrowIfNull(group);
         cancellation.ThrowIfCancellationRequested();
         await hub.WhenStartedAsync(cancellation).ConfigureAwait(false);
-        var (groups, name) = (hub.GroupService, hub.Names.OfUser(user));
+        var (groups, name) = (hub.Groups, hub.Names.OfUser(user));
         var listing = groups.WhoIsInAsync(name);
         await Task.WhenAny(listing, groups.Budget.Closed).WaitAsync(cancellation).ConfigureAwait(false);
         var members = listing.IsCompleted ? await listing.ConfigureAwait(false) : throw Stopped();
@@ -109,7 +109,7 @@ internal class HubUsers<THub>(FleetHub hub) : IHubUsers<THub>
     {
         if (unconfirmed.Count == 0)
             return;
-        if (hub.GroupService.Budget.Closed.IsCompleted)
+        if (hub.Groups.Budget.Closed.IsCompleted)
             throw Stopped();
         var nodes = unconfirmed is [WorkerLinks.UnknownWorkers] ? "any other instance, because no manager has listed them" : string.Join(", ", unconfirmed);
         throw new TimeoutException(

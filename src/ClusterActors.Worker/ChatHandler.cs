@@ -4,6 +4,7 @@ using System.Text;
 using ClusterActors.Actors.Worker;
 using ClusterActors.Protocol;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.Worker;
 
@@ -101,8 +102,7 @@ internal sealed class ChatHandler(TimeProvider time) : IAsyncBusinessHandler
             $"{name} {Wording.Quote(value)} must have 1-{MaxNameLength} characters, and no control characters",
 
         // Such a group holds the subscribers of a stored room, or the connections of a hub.
-        "room" when value.StartsWith("$rooms/", StringComparison.Ordinal) || value.StartsWith("$hubs", StringComparison.Ordinal) =>
-            $"room {Wording.Quote(value)} must not begin with $rooms/ or $hubs",
+        "room" when GroupName.IsReserved(value) => $"room {Wording.Quote(value)} must not begin with $rooms/ or $hubs",
         "id" when !LeaseToken.IsValid(value) => $"id {Wording.Quote(value)} must be 1-{LeaseToken.MaxLength} characters of A-Z a-z 0-9 _ -",
         "text" when value.Length is 0 or > MaxTextLength => $"text has {value.Length} characters; it must have 1-{MaxTextLength}",
         _ => null,

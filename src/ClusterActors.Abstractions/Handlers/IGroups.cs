@@ -12,7 +12,8 @@ namespace ClusterActors.Actors.Worker;
 /// </summary>
 /// <remarks>
 /// Calls from one thread take effect in order, so an added client gets everything that the thread sends afterwards.
-/// A group name has 1 to 128 bytes of UTF-8 without control characters.
+/// A group name has 1 to 128 bytes of UTF-8 without control characters. You cannot add a client to one that begins with <c>$rooms/</c>
+/// or <c>$hubs</c>, because rooms and hubs use those.
 /// </remarks>
 public interface IGroups
 {

@@ -63,6 +63,12 @@ internal sealed record DiskStatus(string? Stall, long? FreeBytes) : INoSerializa
 /// <summary>The groups of a worker, as a feature that keeps subscribers in them needs them.</summary>
 internal interface ISubscriberGroups
 {
+    /// <summary>Like <see cref="IGroups.AddAsync(IClient, string, string, int)"/>, which refuses the name of a room's group.</summary>
+    Task<bool> AddAsync(IClient client, string group, string? after = null, int most = int.MaxValue);
+
+    /// <summary>Like <see cref="IGroups.AddAsync(string, string, CancellationToken)"/>, which refuses the name of a room's group.</summary>
+    Task<bool> AddAsync(string connectionId, string group, CancellationToken cancellation = default);
+
     /// <summary>Lists the groups with a prefix that have members on this worker. The task never fails.</summary>
     Task<IReadOnlyList<string>> ListLocalAsync(string prefix);
 

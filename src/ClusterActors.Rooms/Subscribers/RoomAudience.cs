@@ -38,7 +38,7 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
         _ => host.SendToGroupAsync(GroupOf(room), message.Kind, message.Payload),
     };
 
-    public async Task AddAsync(RoomKey room, string connectionId) => await host.Groups.AddAsync(connectionId, GroupOf(room)).ConfigureAwait(false);
+    public async Task AddAsync(RoomKey room, string connectionId) => await Groups.AddAsync(connectionId, GroupOf(room)).ConfigureAwait(false);
 
     public void Remove(RoomKey room, string connectionId) => _ = host.Groups.RemoveAsync(connectionId, GroupOf(room));
 
@@ -59,7 +59,7 @@ internal sealed class RoomAudience(IBusinessHost host, ISubscriberGroups? groups
         ? Task.FromResult(GroupMembers.None)
         : isCountOnly ? host.Groups.CountAsync(GroupOf(room), MembersTimeout) : host.Groups.WhoIsInAsync(GroupOf(room), MembersTimeout);
 
-    public Task SubscribeAsync(RoomKey room, IClient client) => host.Groups.AddAsync(client, GroupOf(room), most: 0);
+    public Task SubscribeAsync(RoomKey room, IClient client) => Groups.AddAsync(client, GroupOf(room), most: 0);
 
     public void Unsubscribe(RoomKey room, IClient client) => host.Groups.Remove(client, GroupOf(room));
 

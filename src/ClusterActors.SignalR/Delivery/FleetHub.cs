@@ -59,10 +59,8 @@ internal sealed class FleetHub
 
     public ClientResults Results { get; }
 
-    public IGroups Groups => _host.Groups;
-
-    /// <summary>The groups with the operations that handlers do not have. The worker must have started.</summary>
-    public GroupService GroupService => _host.GroupService!;
+    /// <inheritdoc cref="BusinessHost.Groups"/>
+    public GroupService Groups => _host.Groups;
 
     // An application's endpoints are known only when its server starts, and its hosted services can send before that.
     private Address Bound => _address ?? Bind();
@@ -160,7 +158,7 @@ internal sealed class FleetHub
 
     /// <summary>Sends an envelope to many groups, and waits only once for this worker's members.</summary>
     public Task SendToGroupsAsync(HubRecipients[] groups, byte[] envelope, CancellationToken cancellation) => RunAsync(
-        token => CheckSentAsync(GroupService.DeliverAsync(groups.Select(NameOf), MessageKind.Binary, HubEnvelope.WithHub(envelope, Path), token)),
+        token => CheckSentAsync(Groups.DeliverAsync(groups.Select(NameOf), MessageKind.Binary, HubEnvelope.WithHub(envelope, Path), token)),
         cancellation);
 
     /// <summary>Sends an envelope to many connections. Before the worker has started, it is queued as one operation.</summary>
@@ -250,7 +248,7 @@ internal sealed class FleetHub
     {
         (var group, envelope) = (NameOf(recipients), HubEnvelope.WithHub(envelope, Path));
         return CheckSentAsync(
-            WaitsForMembers ? GroupService.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
+            WaitsForMembers ? Groups.DeliverAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : except is { Count: > 0 } ? _host.SendToGroupExceptAsync(group, except, MessageKind.Binary, envelope, cancellation)
             : _host.SendToGroupAsync(group, MessageKind.Binary, envelope, cancellation: cancellation));
     }

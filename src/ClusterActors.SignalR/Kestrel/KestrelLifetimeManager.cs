@@ -50,7 +50,7 @@ internal sealed class KestrelLifetimeManager<THub> : FleetLifetimeManager<THub>
         });
 
         // The push API finds a user's connections in the worker's own group of that user.
-        await Task.WhenAll(Fleet.JoinAsync(session), host.GroupService!.AddToOwnAsync(session)).ConfigureAwait(false);
+        await Task.WhenAll(Fleet.JoinAsync(session), host.Groups.AddToOwnAsync(session)).ConfigureAwait(false);
     }
 
     // If OnConnectedAsync has failed, SignalR has not aborted the connection.

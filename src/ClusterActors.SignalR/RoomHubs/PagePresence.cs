@@ -34,7 +34,7 @@ internal sealed class PagePresence(HubCallerContext connection)
         {
             await joined.Task.WaitAsync(end.Token).ConfigureAwait(false);
             var users = new PresentUsers(connection.UserIdentifier);
-            var changes = Session.Hub.GroupService.WatchAsync(group, end.Token).GetAsyncEnumerator(end.Token);
+            var changes = Session.Hub.Groups.WatchAsync(group, end.Token).GetAsyncEnumerator(end.Token);
             await using (changes.ConfigureAwait(false))
             {
                 while (await MoveNextAsync(changes).ConfigureAwait(false))

@@ -52,6 +52,14 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
         return answer.Task;
     }
 
+    // A handler may pass on any name that its client has sent. Only rooms and hubs choose the members of their own groups.
+    bool IGroups.Add(IClient client, string group) => Add(client, GroupName.Unreserved(group));
+
+    Task<bool> IGroups.AddAsync(IClient client, string group, string? after, int most) => AddAsync(client, GroupName.Unreserved(group), after, most);
+
+    Task<bool> IGroups.AddAsync(string connectionId, string group, CancellationToken cancellation) =>
+        AddAsync(connectionId, GroupName.Unreserved(group), cancellation);
+
     public void Remove(IClient client, string group)
     {
         var (name, handle) = (GroupName.OfGroup(group), OwnClient(client));
@@ -262,6 +270,18 @@ internal static class GroupName
         ? group
         : throw new ArgumentException(
             $"The group {Wording.Quote(group ?? "")} must have 1-{CommandRequest.MaxNameBytes} bytes of UTF-8 without control characters.", nameof(group));
+
+    /// <summary>Whether rooms or hubs keep their clients in an ordinary group of this name.</summary>
+    public static bool IsReserved(string group) => group.StartsWith("$rooms/", StringComparison.Ordinal) || group.StartsWith("$hubs", StringComparison.Ordinal);
+
+    /// <summary>Returns the internal name of a group to which a handler may add a client.</summary>
+    /// <exception cref="ArgumentException">The name is invalid or reserved.</exception>
+    public static string Unreserved(string group) => IsReserved(OfGroup(group))
+        ? throw new ArgumentException(
+            $"The group {Wording.Quote(group)} belongs to a room or a hub. Subscribe with IRoomRef.SubscribeAsync, or choose a name that does not "
+            + "begin with $rooms/ or $hubs.",
+            nameof(group))
+        : group;
 
     /// <summary>Returns the internal name of a user's group.</summary>
     /// <exception cref="ArgumentException">The name is invalid.</exception>

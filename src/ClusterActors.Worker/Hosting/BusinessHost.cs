@@ -66,7 +66,10 @@ internal sealed class BusinessHost(ConnectionLimit clients, DeliveryOrder order)
     /// <summary>Executes the requests of backends. Set after the handler has started.</summary>
     public PushService? Push { get; set; }
 
-    public IGroups Groups => GroupService ?? throw new InvalidOperationException(NotStarted);
+    /// <summary>The groups with the operations that handlers do not have.</summary>
+    public GroupService Groups => GroupService ?? throw new InvalidOperationException(NotStarted);
+
+    IGroups IBusinessHost.Groups => Groups;
 
     public bool SendToAll(MessageKind kind, ReadOnlySpan<byte> payload)
     {

@@ -171,6 +171,24 @@ public abstract class GroupSpecs(string execution)
         Assert.Throws<ArgumentException>(() => groups.Add(new ChatClient(1), "g"));
     }
 
+    [Theory]
+    [InlineData("$rooms/table/7")]
+    [InlineData("$hubs/shop user ann")]
+    public async Task A_handler_cannot_add_a_client_to_the_group_of_a_room_or_a_hub(string group)
+    {
+        await using var node = await StartAsync();
+        using var client = await FramePeer.UpgradeAsync(node.BusinessPort, "/?user=eve");
+        await Eventually.EqualsAsync(1, () => _handler.Clients.Count, "clients that came");
+        var (groups, own) = (_handler.Host.Groups, _handler.Clients.First());
+
+        Assert.Contains("belongs to a room or a hub", Assert.Throws<ArgumentException>(() => groups.Add(own, group)).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<ArgumentException>(() => groups.AddAsync(own, group));
+        await Assert.ThrowsAsync<ArgumentException>(() => groups.AddAsync(own.ConnectionId, group));
+
+        Assert.Equal(0, (await groups.CountAsync(group)).Count);
+        Assert.True(groups.Add(own, "$prices"));
+    }
+
     [Fact]
     public async Task The_memberships_of_a_client_that_disconnects_are_free_again()
     {

@@ -1,4 +1,5 @@
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Worker;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using static ClusterActors.Rooms.Tests.AccessSpecs;
@@ -16,7 +17,7 @@ public sealed class AccessFleetSpecs(PostgreSqlServer server) : IClassFixture<Po
         {
             var room = rooms.Get<ClubRoom>("a");
             if (message.Text == "unchecked")
-                await host.Groups.AddAsync(client, room.Group, most: 0);
+                await ((ISubscriberGroups)host.Groups).AddAsync(client, room.Group, most: 0);
             else if (message.Text != "ping")
                 await (message.Text == "server" ? room.AsServer() : room.As(message.Text)).SubscribeAsync(client);
             client.Send("ok");
