@@ -14,6 +14,8 @@ public class DeadCodeSpecs
     ];
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void The_product_calls_each_method_that_users_cannot_see()
     {
         var uncalled = DeadCodeRule.Uncalled(Assemblies.Product);

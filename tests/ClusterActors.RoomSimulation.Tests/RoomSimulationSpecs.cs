@@ -17,6 +17,8 @@ public class RoomSimulationSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_seed_repeats_exactly_in_another_process_and_after_other_seeds()
     {
         var alone = await RunAsync("7");
@@ -31,6 +33,8 @@ public class RoomSimulationSpecs
     [InlineData(3)]
     [InlineData(6)]
     [InlineData(7)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_seed_makes_the_recorded_attempts_with_the_recorded_outcomes(int seed)
     {
         Skip.IfNot(OperatingSystem.IsLinux() && Environment.Version.Major == 10, "needs Linux and .NET 10, whose order of steps is recorded");

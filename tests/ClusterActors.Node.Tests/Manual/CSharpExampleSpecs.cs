@@ -64,6 +64,8 @@ public sealed partial class CSharpExampleSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(Pages))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void The_examples_compile(string page) => Compile(ManualPage.At(page));
 
     [Theory]

@@ -6,6 +6,8 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace ClusterActors.Rooms.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class CallAnalyzerSpecs
 {
     private const string Usings = "global using System.Threading; global using System.Threading.Tasks; global using ClusterActors.Rooms; global using ClusterActors.Testing;";
