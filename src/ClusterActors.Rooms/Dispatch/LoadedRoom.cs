@@ -101,7 +101,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
     /// <summary>Whether the room was loaded with subscribers, and its object has yet to start, so that its timers run for them.</summary>
     public bool MustStart { get; private set; } =
-        load is { Problem: null, Record.Relations: { Subscriptions.IsEmpty: false, IsDeleted: false } } && type.State is not null;
+        load is { Problem: null, Record: { Relations.Subscriptions.IsEmpty: false, IsDeleted: false } } && type.State is not null;
 
     /// <summary>When <see cref="ConfirmMessages"/> is due, as in <see cref="RoomClock.Now"/>; <see cref="long.MaxValue"/> if it is not needed.</summary>
     public long ConfirmMessagesAt => _record.PublishedAt == 0 || Problem is not null ? long.MaxValue : _record.PublishedAt + LostMessages.Quiet;
@@ -117,7 +117,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     public bool IsStarted { get; private set; }
 
     /// <summary>Whether the room was deleted and not called since. Its subscribers alone must not bring it back.</summary>
-    public bool IsDeleted { get; private set; } = load.Record.Relations.IsDeleted;
+    public bool IsDeleted { get; private set; } = load.Record.IsDeleted;
 
     /// <summary>When the next alarm or timer is due, in the ticks of <see cref="RoomNode.NowTicks"/>; <see cref="long.MaxValue"/> if there is none.</summary>
     public long NextDue { get; private set; } = long.MaxValue;
@@ -163,12 +163,17 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         return !ReferenceEquals(before, _record);
     }
 
-    /// <summary>Whether a subscriber leaves a deleted room. Its turn starts the object itself, and leaves the room deleted.</summary>
+    /// <summary>Whether a subscriber leaves a deleted room. Its turn starts the object if there is none, and stores nothing of it.</summary>
     public bool IsLateDeparture(RoomRequest? request) => IsDeleted && request?.Body is UnsubscribeRequest;
 
     /// <summary>Creates the turn of a call or, for <see langword="null"/>, the turn that creates and starts the user's object.</summary>
-    public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves) =>
-        NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Body.Name ?? "", request, callers, earlierSaves);
+    public RoomTurn NewTurn(RoomRequest? request, RoomKey[] callers, Task earlierSaves)
+    {
+        // An object that has served late departures has a state that was never saved.
+        if (request is null)
+            Dispose();
+        return NewTurn(request is null ? TurnKind.Start : TurnKind.Call, request?.Body.Name ?? "", request, callers, earlierSaves);
+    }
 
     public RoomTurn NewViewTurn(string[] topics, Task earlierSaves)
     {
@@ -204,6 +209,12 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         var changesRelations = !ReferenceEquals(relations, Relations);
         if (changesRelations)
             Relations = relations;
+        if (turn.IsLateDeparture)
+        {
+            EndLateDeparture();
+            return true;
+        }
+
         if (turn.Activity is { IsAllDataRequested: true } span && (turn.Deletes || turn.State is not null))
             Projected?.NoteChange(span);
         if (turn.Deletes)
@@ -225,8 +236,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             _layout = _layout?.After(state);
         }
 
-        if (IsDeleted && !(_record.IsEmpty && turn.IsIncidental))
-            changesRecord |= MarkDeleted(false);
+        changesRecord |= MarkDeleted(IsDeleted && _record.IsEmpty && turn.IsIncidental);
         if (turn.Kind == TurnKind.Alarm)
             _recheckAt = 0;
         if (changesAlarms || turn.Timers != _timers || turn.Kind == TurnKind.Timer)
@@ -357,6 +367,17 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Timers = _timers,
             Jobs = _record.Jobs,
         };
+
+    /// <summary>Keeps the object for the remaining departures, and for nothing else.</summary>
+    private void EndLateDeparture()
+    {
+        MarkDeleted(true);
+        if (Relations.Subscriptions.IsEmpty)
+            Dispose();
+        _timers = NoTimers;
+        IsStarted = false;
+        FindNextDue();
+    }
 
     /// <returns>Whether the record has changed.</returns>
     private bool MarkDeleted(bool isDeleted)

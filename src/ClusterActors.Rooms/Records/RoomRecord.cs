@@ -68,6 +68,9 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether the room has no state, alarms, history or jobs.</summary>
     public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && Jobs.IsEmpty;
 
+    /// <inheritdoc cref="RoomRelations.IsDeleted"/>
+    public bool IsDeleted => IsEmpty && Relations.IsDeleted;
+
     /// <summary>Whether the record is needed only as a fence and for its receipts and keys.</summary>
     public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
 

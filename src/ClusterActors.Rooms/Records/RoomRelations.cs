@@ -95,6 +95,8 @@ internal sealed record RoomRelations(
 
     public bool IsRemoved(Subscription subscription) => Removed?.Contains(subscription.ConnectionId) == true;
 
+    public IReadOnlyList<Subscriber> ListSubscribers() => [.. Subscriptions.Where(each => !IsRemoved(each)).Select(each => each.Subscriber)];
+
     public RoomRelations WithRemoved(string connectionId) => this with { Removed = (Removed ?? []).Add(connectionId) };
 
     /// <summary>Returns when the room must be woken for its one-way calls and subscribers.</summary>

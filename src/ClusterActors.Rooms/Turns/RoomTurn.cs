@@ -146,8 +146,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     /// <summary>The one-way calls that the turn has sent.</summary>
     public List<OneWayCall>? Sent { get; private set; }
 
-    public IReadOnlyList<Subscriber> Subscribers => _subscribers ??= type.KnowsSubscribers && Change(Record.Relations) is var relations
-        ? [.. relations.Subscriptions.Where(each => !relations.IsRemoved(each)).Select(each => each.Subscriber)]
+    public IReadOnlyList<Subscriber> Subscribers => _subscribers ??= type.KnowsSubscribers
+        ? Change(Record.Relations).ListSubscribers()
         : throw new InvalidOperationException($"{type.Class.Name} does not know its subscribers. Override OnSubscribedAsync or OnUnsubscribedAsync.");
 
     /// <summary>The reply to <see cref="Request"/>; <see langword="null"/> if there is none, or its code has thrown.</summary>
@@ -490,8 +490,11 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     private async ValueTask BeginLateDepartureAsync()
     {
+        // The start still sees the subscriber that leaves.
+        _subscribers = Record.Relations.ListSubscribers();
         if (Room is null)
             await StartObjectAsync().ConfigureAwait(false);
+        _subscribers = null;
 
         // A start may announce its room to others, and this room does not come back.
         Sent = null;

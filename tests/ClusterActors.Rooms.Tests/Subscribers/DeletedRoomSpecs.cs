@@ -33,6 +33,47 @@ public class DeletedRoomSpecs
     }
 
     [Fact]
+    public async Task Departures_share_one_object_whose_state_no_call_sees()
+    {
+        await using var room = TestRoom.Start<MatchRoom>(services: services => services.AddSingleton(_script));
+        var (ann, bo) = (await room.SubscribeAsync("ann"), await room.SubscribeAsync("bo"));
+        await room.SubscribeAsync("cy");
+        await room.CallAsync(new Finish());
+
+        await room.UnsubscribeAsync(ann);
+        await room.UnsubscribeAsync(bo);
+
+        Assert.Equal(2, _script.CountOf("start test"));
+        Assert.Empty((await room.CallAsync(new Look())).Events);
+    }
+
+    [Fact]
+    public async Task The_start_for_a_departure_sees_the_subscriber_that_leaves()
+    {
+        await using var room = Start();
+        var ann = await room.SubscribeAsync("ann");
+        await room.CallAsync(new Finish());
+
+        await room.UnsubscribeAsync(ann);
+
+        Assert.Equal(1, _script.CountOf("start with 1"));
+    }
+
+    [Fact]
+    public async Task A_departure_keeps_a_state_that_was_put_into_the_store()
+    {
+        await using var room = TestRoom.Start<MatchRoom>(services: services => services.AddSingleton(_script));
+        var ann = await room.SubscribeAsync("ann");
+        await room.CallAsync(new Finish());
+        await room.SetStateAsync("""{"moves":7,"events":[]}""");
+
+        await room.UnsubscribeAsync(ann);
+
+        var state = (await room.GetStateAsync<Match>())!;
+        Assert.Equal((7, "-ann 0"), (state.Moves, state.Events.Single()));
+    }
+
+    [Fact]
     public async Task A_departure_that_throws_leaves_the_room_deleted_and_runs_again()
     {
         await using var room = Start();
@@ -81,6 +122,7 @@ public class DeletedRoomSpecs
         protected override ValueTask OnStartAsync(CancellationToken cancel)
         {
             Save(State + 1);
+            script.Events.Enqueue($"start with {Subscribers.Count}");
             Timers.Start("tick", TimeSpan.FromSeconds(1));
             Send<DeskRoom>("desk", new Tell("opened"));
             return default;
