@@ -216,7 +216,9 @@ public abstract class Room
     protected virtual ValueTask OnSubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
 
     /// <summary>Called when a subscriber has unsubscribed or disconnected, or its worker has died. If it throws, it is called again within a minute.</summary>
-    /// <remarks>It also runs after a deletion. The room then stays deleted, and only the method's one-way calls and messages take effect.</remarks>
+    /// <remarks>
+    /// It also runs after a deletion. Its one-way calls and messages then take effect, but it stores nothing, so each departure may see the initial state.
+    /// </remarks>
     /// <inheritdoc cref="OnSubscribedAsync"/>
     protected virtual ValueTask OnUnsubscribedAsync(Subscriber subscriber, CancellationToken cancel) => default;
 
