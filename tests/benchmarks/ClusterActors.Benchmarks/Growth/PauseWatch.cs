@@ -4,7 +4,8 @@ using System.Text.RegularExpressions;
 
 namespace ClusterActors.Benchmarks.Growth;
 
-/// <summary>Logs when this process does not run, because of a garbage collection or a busy machine. Such a pause can cost its nodes their leases.</summary>
+/// <summary>Logs when new work of this process does not run. Such a pause can cost its nodes their leases.</summary>
+/// <remarks>The cause is a garbage collection, a busy machine, or a queue in the thread pool, on which the actors run.</remarks>
 internal static partial class PauseWatch
 {
     // A shorter interval would add to the idle CPU that the scenario measures.
@@ -18,16 +19,22 @@ internal static partial class PauseWatch
 
     private static void Watch()
     {
+        using var hasRun = new SemaphoreSlim(0);
         while (true)
         {
-            var (began, collected) = (Stopwatch.GetTimestamp(), GC.GetTotalPauseDuration());
+            var (began, collected, cpu) = (Stopwatch.GetTimestamp(), GC.GetTotalPauseDuration(), Environment.CpuUsage.TotalTime);
             Thread.Sleep(Interval);
-            var (pause, collection) = (Stopwatch.GetElapsedTime(began) - Interval, GC.GetTotalPauseDuration() - collected);
-            if (pause > Interval)
-            {
-                Console.WriteLine(FormattableString.Invariant(
-                    $"The process paused for {pause.TotalSeconds:0.00} s, and collected garbage for {collection.TotalSeconds:0.00} s"));
-            }
+            var queued = ThreadPool.PendingWorkItemCount;
+            ThreadPool.QueueUserWorkItem(static signal => signal.Release(), hasRun, preferLocal: false);
+            hasRun.Wait();
+            var elapsed = Stopwatch.GetElapsedTime(began);
+            if (elapsed < 2 * Interval)
+                continue;
+            var (pause, collection, cores) = (elapsed - Interval, GC.GetTotalPauseDuration() - collected, (Environment.CpuUsage.TotalTime - cpu) / elapsed);
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"The process paused for {pause.TotalSeconds:0.00} s behind {queued} work items. "
+                + $"It used {cores:0.0} cores, and collected garbage for {collection.TotalSeconds:0.00} s"));
         }
     }
 
