@@ -54,6 +54,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
     private Socket? _listening;
     private ICancelable? _ticks;
     private Address? _self;
+    private volatile bool _isClosed;
 
     /// <summary>Called by Akka.</summary>
     /// <param name="system">The actor system; its setup holds a <see cref="FleetTls"/>.</param>
@@ -117,6 +118,7 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
     /// <summary>Closes the port.</summary>
     public void Dispose()
     {
+        _isClosed = true;
         _tls.Changed -= CheckSecrets;
         _ticks?.Cancel();
         _listening?.Dispose();
@@ -254,9 +256,11 @@ internal sealed class FleetTransport : Akka.Remote.Transport.Transport, IBulkTra
         {
             // A failure caused by an unauthenticated peer must affect only its own connection.
             ReleaseSlot(slot, socket);
-            (socket ?? (IDisposable)accepted).Dispose();
-            if (from is not null)
+
+            // A node that stops cuts the handshakes of members too.
+            if (from is not null && !_isClosed)
                 _refusals.Add(from.Address, Unproven);
+            (socket ?? (IDisposable)accepted).Dispose();
         }
     }
 

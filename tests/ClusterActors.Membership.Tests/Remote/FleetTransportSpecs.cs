@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Akka.Actor;
 using Akka.Actor.Dsl;
+using Akka.Event;
 using ClusterActors.ActorTestKit;
 using ClusterActors.Core.Certificates;
 using ClusterActors.Core.Hosting;
@@ -198,6 +199,32 @@ public static class FleetTransportSpecs
 
             await BothAreUp(other);
             strangers.ForEach(stranger => stranger.Dispose());
+        }
+    }
+
+    public class A_node_that_stops : FleetKit
+    {
+        [Fact]
+        public async Task A_handshake_that_fails_after_the_port_has_closed_is_not_logged_as_a_refusal()
+        {
+            using var hello = new MemoryStream();
+            using var writer = new SslStream(hello, leaveInnerStreamOpen: true);
+            await Assert.ThrowsAsync<IOException>(() => writer.AuthenticateAsClientAsync("anyone"));
+            Sys.EventStream.Subscribe(TestActor, typeof(Warning));
+            using var peer = new TcpClient();
+            await peer.ConnectAsync(IPAddress.Loopback, Port);
+            var stream = peer.GetStream();
+            await stream.WriteAsync(hello.ToArray());
+            await stream.ReadExactlyAsync(new byte[1]);
+
+            NodeParts.Find<FleetTransport>(Sys)!.Dispose();
+            peer.Client.Shutdown(SocketShutdown.Send);
+
+            // The transport logs a refusal before it closes the connection.
+            await stream.CopyToAsync(Stream.Null).WaitAsync(Eventually.Limit);
+            Sys.Log.Warning("refused nobody");
+            var first = await FishForMessageAsync<Warning>(warning => $"{warning.Message}".StartsWith("refused", StringComparison.Ordinal));
+            Assert.Equal("refused nobody", $"{first.Message}");
         }
     }
 
