@@ -33,6 +33,13 @@ public class StoredEnumSpecs
         Large,
     }
 
+    [JsonConverter(typeof(JsonNumberEnumConverter<Tile>))]
+    private enum Tile
+    {
+        Water,
+        Grass,
+    }
+
     private sealed class Letters : JsonConverter<Size>
     {
         public override Size Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -62,6 +69,8 @@ public class StoredEnumSpecs
     private sealed record Team(Role Role, Rights? Rights = null, ImmutableDictionary<Role, Role>? Deputies = null, ImmutableList<Seat>? Seats = null);
 
     private sealed record Shirt(Role Role, Size Size);
+
+    private sealed record Map(Role Role, ImmutableList<Tile> Tiles);
 
     private sealed record Invite(Role Role) : IRoomCall<Role>;
 
@@ -98,6 +107,14 @@ public class StoredEnumSpecs
         public void Handle(Touch call) => Save(State);
 
         protected override Shirt Initial() => new(Role.Editor, Size.Large);
+    }
+
+    [Room("map")]
+    private sealed class MapRoom : Room<Map>
+    {
+        public void Handle(Touch call) => Save(State);
+
+        protected override Map Initial() => new(Role.Editor, [Tile.Water, Tile.Grass]);
     }
 
     [Room("paper")]
@@ -169,5 +186,15 @@ public class StoredEnumSpecs
         await room.CallAsync(new Touch());
 
         Assert.Equal("""{"role":1,"size":"L"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+    }
+
+    [Fact]
+    public async Task Numbers_stay_beside_an_enum_that_declares_numbers_because_version_0_16_would_save_both_as_names()
+    {
+        await using var room = TestRoom.Start<MapRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"role":1,"tiles":[0,1]}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 }
