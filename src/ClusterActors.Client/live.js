@@ -1315,6 +1315,10 @@ globalThis.ClusterActors = (() => {
           return [hasVersions ? "ClusterActors.WatchVersions" : "ClusterActors.Watch", ...this.#args, ...hasVersions ? [true] : []];
         },
         receive: item => {
+          // The first view of a stream ends an outage, so a callback gets it even if it is the same number or text as before.
+          for (const watch of view === undefined ? this.#watches : []) {
+            if (!watch.isStore) [watch.given, watch.revision] = [noView, 0];
+          }
           view = applyPatch(view, item?.patch ?? item);
           this.#hasPlainViews = Array.isArray(item);
           this.#error = undefined;

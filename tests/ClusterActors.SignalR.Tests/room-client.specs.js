@@ -286,6 +286,20 @@ test("A store shares the stream, survives strict mode, and shows a refusal in pl
   assert.deepEqual(board.view.get(), { view: ["again"], error: undefined });
 });
 
+test("A watch gets its view again after a reconnect and after a failure, also if that is the same number", async context => {
+  const { server, board, views, errors, stream } = await begin(context);
+  stream.send(item(1, 7));
+  server.lose();
+  const second = await server.accept();
+  second.send(item(1, 7));
+  second.end("An error occurred on the server while streaming results. (unavailable)");
+  const third = await server.accept();
+  third.send(item(1, 7));
+  third.send(item(2));
+  await idle();
+  assert.deepEqual([views, errors, board.view.get()], [[[], 7, 7, 7], ["unavailable"], { view: 7, error: undefined }]);
+});
+
 test("Each error of a stream has a code", async context => {
   let { server, errors, stream } = await begin(context);
   const unexpected = "An error occurred on the server while streaming results.";
