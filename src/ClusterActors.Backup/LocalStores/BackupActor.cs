@@ -305,7 +305,6 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 Clock = _options.Clock,
             }).WithDispatcher(loop?.Dispatcher ?? PrimaryActor.Dispatcher),
             "origin-" + NodeFolder.NameOf(origin));
-        store.Bind(primary);
         Context.WatchWith(primary, new PrimaryEnded(origin));
         Change(origin, held => held with { Primary = primary });
         primary.Tell(new SubscribeToStore());

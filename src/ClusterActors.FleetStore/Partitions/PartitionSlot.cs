@@ -284,7 +284,6 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
         _ownership = null;
         _mustOpen = false;
         _space.IsShrinking = false;
-        options.Partitions[number].Bind(_primary);
         _primary.Tell(_known);
     }
 

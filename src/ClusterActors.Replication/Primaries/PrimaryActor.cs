@@ -312,7 +312,7 @@ internal sealed class PrimaryActor : PartActor
         _reportedSet = null;
         if (_placement is not null)
             _primary.TryHandle(_placement);
-        _options.Store.Serve(_primary.Entries);
+        _options.Store.Serve(_primary.Entries, Self);
         Context.Parent.Tell(new PrimaryEvents.Promoted(_options.Origin));
         Become(Serving);
         UpdateState();

@@ -126,11 +126,13 @@ internal sealed class OriginStore(TimeProvider clock) : IDataStore
     /// <summary>Removes a listener. It may still receive the changes of the batch that is being reported.</summary>
     public void StopListening(IDataListener listener) => ImmutableInterlocked.Update(ref _listeners, listeners => listeners.Remove(listener));
 
-    /// <summary>Sets the actor that handles writes. Call it before <see cref="Serve"/>.</summary>
-    public void Bind(IActorRef origin) => _primary = origin;
-
-    /// <summary>Starts to accept writes, and to serve reads within <see cref="ServeUntil"/>.</summary>
-    public void Serve(CommittedEntries entries) => Volatile.Write(ref _view, new View(entries, null));
+    /// <summary>Starts to accept writes for the given actor, and to serve reads within <see cref="ServeUntil"/>.</summary>
+    public void Serve(CommittedEntries entries, IActorRef primary)
+    {
+        // In this order, because only the first write wakes the actor.
+        _primary = primary;
+        Volatile.Write(ref _view, new View(entries, null));
+    }
 
     /// <summary>Sets the end of the read lease, on the lease clock.</summary>
     public void ServeUntil(TimeSpan until) => Volatile.Write(ref _servesUntil, until.Ticks);

@@ -25,8 +25,7 @@ public sealed class ForwardedLinkActorSpecs : ActorKit
         {
             Table = new PlacementTable { Store = new StoreIdentity("store", 1), Rows = [new PartitionRow { Primary = "self" }] },
         };
-        partitions[0].Bind(primary);
-        partitions[0].Serve(null!);
+        partitions[0].Serve(null!, primary);
         partitions[0].ServeUntil(TimeSpan.MaxValue);
         var offer = new PeerLinkEvents.Offered(link, FleetPartitions.Origin, StreamUse.Forward, "caller");
         var actor = Sys.ActorOf(ForwardedLinkActor.Props(new StoreRouter(partitions, TimeSpan.FromHours(1), _clock), offer));

@@ -10,6 +10,7 @@ using ClusterActors.Core.Worker;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Messages;
 using ClusterActors.Replication.Disk;
+using ClusterActors.Replication.Primaries;
 using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 
@@ -49,6 +50,9 @@ public sealed class PrimaryActorSpecs : ActorKit
     // The time of the first start, which is its start number.
     private const long Started = 1_728_000_000_000;
 
+    private static readonly BackupRules Standalone =
+        new() { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true, IsStandalone = true };
+
     private readonly TemporaryFiles _files = new();
     private readonly Clock _clock = new();
     private readonly FleetClock _steady = new();
@@ -83,7 +87,7 @@ public sealed class PrimaryActorSpecs : ActorKit
             KeepBytes = 1024 * 1024,
             ScrubInterval = null,
             AdoptAfter = null,
-            Rules = new BackupRules { Lease = TimeSpan.FromSeconds(5), Replicas = 1, Acks = AckLevel.One, Degrades = true, IsStandalone = true },
+            Rules = Standalone,
             Stores = stores,
             Origins = _origins,
             Startup = startup,
@@ -124,6 +128,32 @@ public sealed class PrimaryActorSpecs : ActorKit
 
     private static string? Get(OriginStore store, string key) =>
         store.Get(Encoding.UTF8.GetBytes(key)).Entry is { } entry ? $"{Encoding.UTF8.GetString(entry.Value.Span)} {entry.Version}" : null;
+
+    [Fact]
+    public async Task A_primary_takes_writes_as_soon_as_it_serves_even_if_its_parent_is_delayed()
+    {
+        var store = new OriginStore(_steady);
+        ChildActorOf(PrimaryActor.Props(new PrimaryOptions
+        {
+            Origin = "worker-1",
+            Node = "worker-1",
+            Host = "127.0.0.1",
+            Disk = new DirectoryPlace(Path.Combine(_files.Root, "origin"), 64 * 1024, 8 * 1024 * 1024),
+            ReserveBytes = 0,
+            KeepBytes = 1024 * 1024,
+            ScrubInterval = null,
+            Rules = Standalone,
+            Store = store,
+            Gateway = ActorRefs.Nobody,
+            Origins = _origins,
+            FreeBytes = _ => long.MaxValue,
+            Time = _clock,
+            Clock = _steady,
+        }));
+        await Eventually.HoldsAsync(() => store.ReadRefusal is null, "the store is open");
+
+        Assert.Equal(DataResult.Written, (await PutAsync(store, "a", "1")).Result);
+    }
 
     [Fact]
     public async Task A_store_that_starts_again_from_an_empty_disk_repeats_no_version()

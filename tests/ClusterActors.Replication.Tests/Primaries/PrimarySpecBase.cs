@@ -53,8 +53,7 @@ public abstract class PrimarySpecBase : ActorKit, IDataWaiter
         _disk = options.Disk.Create(new StoreMetadata("own", new LogTerm(1, 1), 1, new ReplicaSet(1, 1, [new ReplicaId("b", "copy")]), null));
         var peers = ImmutableDictionary<string, BackupPeer>.Empty.Add("b", new BackupPeer("b", new HostAndPort("127.0.0.1", 1)));
         Primary = new Primary(options, _disk, failover: null, peers, TestActor, NoLogger.Instance);
-        _store.Bind(TestActor);
-        _store.Serve(Primary.Entries);
+        _store.Serve(Primary.Entries, TestActor);
         Primary.TryHandle(new PeerLinkEvents.Opened(_replica, "b") { IsDialed = true });
         while (!Primary.Serves)
             Acknowledge();
