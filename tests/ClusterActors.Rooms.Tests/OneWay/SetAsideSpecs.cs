@@ -202,8 +202,10 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     {
         await using var rooms = new RoomHarness(script: _script, options: options => options.MaxSendAttempts = 1);
         var (isWriting, mayFail) = (RoomHarness.Gate(), RoomHarness.Gate());
-        var failsOnce = _script.Step(room =>
+        var (hasOtherBegun, hasSenderContinued) = (RoomHarness.Gate(), RoomHarness.Gate());
+        var failsOnce = _script.Step(async (room, _) =>
         {
+            await hasOtherBegun.Task;
             if (!isWriting.Task.IsCompleted)
             {
                 rooms.Store.OnNextWrite(async _ =>
@@ -216,20 +218,30 @@ public sealed class SetAsideSpecs : IAsyncLifetime
             }
 
             room.Save(new Tally { Text = room.State.Text + "1" });
+            return "";
         });
         var text = _script.Step((room, _) => Task.FromResult(room.State.Text));
 
+        // A call to another room ends during that write, so the sender looks for calls that can start.
+        var endsDuringWrite = _script.Step(async (_, _) =>
+        {
+            hasOtherBegun.TrySetResult();
+            await isWriting.Task;
+            return "";
+        });
         await rooms.RunAsync(room =>
         {
             room.Send("b", failsOnce);
             room.Send("b", Append("2"));
+            room.Send("c", endsDuringWrite);
+            room.Send("c", _script.Step(_ => hasSenderContinued.TrySetResult()));
         });
-        await isWriting.Task.WaitAsync(Eventually.Limit);
+        await hasSenderContinued.Task.WaitAsync(Eventually.Limit);
         Assert.Equal("", await rooms["b"].CallAsync(text));
         mayFail.SetResult();
         await rooms.Room.CallAsync(new Count());
 
-        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [], "the next actor has delivered both calls");
+        await Eventually.HoldsAsync(() => OutgoingOf(rooms) is [], "the next actor has delivered all calls");
         Assert.Equal("12", await rooms["b"].CallAsync(text));
     }
 
