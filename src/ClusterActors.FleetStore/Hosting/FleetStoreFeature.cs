@@ -134,7 +134,6 @@ internal sealed class FleetStoreFeature : INodeFeature
         };
         var partitions = node.StartActor<WorkerContracts.IPartitions>(PartitionsActor.Props(options), "partitions");
         links.Tell(new SharedLinksActor.Begin(partitions, router.Actor), ActorRefs.NoSender);
-        router.Actor.Tell(new RouterCommands.Begin(partitions, links), ActorRefs.NoSender);
         node.Get<RequestRoutes>().Add<BackupStreamRequest>(
             (stream, source) => StoreWiring.IsLocal(stream) ? null : StoreWiring.StreamTo(stream.IsShared ? links : partitions, stream, source, stores));
         system.OnStop(StopStage.HandOver, "hand-over-partitions", () =>

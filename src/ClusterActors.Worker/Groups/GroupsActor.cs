@@ -79,7 +79,6 @@ internal sealed class GroupsActor : PartActor
         _publisher.PeerSilent += _messageHistory.InvalidateAll;
         _links.Disconnected += _ => _messageHistory.InvalidateAll();
         _links.PeerConnected += link => _publisher.Retry(_fleet.Find(link.To)!);
-        _settings.Exchange.Tell(new ExchangeCommands.ServeGroups(Self));
         _ticks = new LinkTicks(Context.System.Scheduler, Self, new Tick());
     }
 

@@ -142,6 +142,9 @@ internal sealed class WorkerStart
         };
         _node.Live.Changed += (_, next) => (options.Limit.PerClient, options.Limit.Total) = (next.Worker.Groups.PerClient, next.Worker.Groups.Memberships);
         var groups = System.ActorOf(GroupsActor.Props(options), "groups");
+
+        // Before a port opens, so that no request of another worker finds the exchange without it.
+        exchange.Tell(new ExchangeCommands.ServeGroups(groups), ActorRefs.NoSender);
         _clients.Order.RunWithGroups = action => groups.Tell(new GroupCommands.RunInOrder(action), ActorRefs.NoSender);
         return new GroupService(groups, options, _clients.Order);
     }
