@@ -2,13 +2,13 @@
 # Build from the root of the repository: docker build -f docker/Dockerfile -t clusteractors .
 
 # Only the project files, so that the restore below stays cached when the code changes.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS projects
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS projects
 WORKDIR /source
 COPY CompilerServer.targets Directory.Build.props Directory.Build.targets Directory.Packages.props ./
 COPY src ./src
 RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' -delete && find . -type d -empty -delete
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 WORKDIR /source
 COPY --from=projects /source ./
 RUN dotnet restore src/ClusterActors.Node -p:_IsPublishing=true
@@ -16,7 +16,7 @@ COPY .editorconfig ./
 COPY src ./src
 RUN dotnet publish src/ClusterActors.Node -c Release -o /app
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 WORKDIR /app
 COPY --from=build /app ./
 COPY hocon ./hocon

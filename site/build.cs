@@ -48,7 +48,7 @@ void StageAssemblies()
     var files = Directory.GetFiles(aspNetCore, "*.dll").ToList();
     foreach (var project in Directory.GetDirectories("src").Where(folder => Path.GetExtension(folder) is not (".Analyzers" or ".Node")))
     {
-        var output = $"{project}/bin/Debug/net10.0/{Path.GetFileName(project)}";
+        var output = $"{project}/bin/Debug/net11.0/{Path.GetFileName(project)}";
         if (!File.Exists($"{output}.dll"))
             Fail($"{project} has no Debug build. Omit --no-compile, or add the project to those that site/build.cs builds.");
         files.AddRange([$"{output}.dll", $"{output}.xml", .. PackageAssemblies(project)]);

@@ -32,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: ${{ fromJSON(inputs.parts || '["test", "core", "api format smoke", "slow pg", "fleets", "packages"]') }}
+        parts: ${{ fromJSON(inputs.parts || '["test", "core", "format smoke", "slow pg", "fleets", "packages"]') }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -41,7 +41,10 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - uses: actions/cache@v4
         with:
           path: |
@@ -107,7 +110,7 @@ jobs:
 
   # Most tests that start a node as a process need Linux. These projects run their nodes inside the test process.
   platform:
-    name: ${{ matrix.os }}, .NET ${{ matrix.runtime }}
+    name: ${{ matrix.os }}
     # A release depends only on the supported platform.
     if: ${{ !inputs.strict }}
     runs-on: ${{ matrix.os }}
@@ -115,30 +118,23 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { os: windows-2025, runtime: 10 }
-          - { os: macos-15, runtime: 10 }
-          - { os: ubuntu-24.04, runtime: 11 }
+        os: [windows-2025, macos-15]
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: |
-            ${{ matrix.runtime }}.0.x
-            10.0.x
+          dotnet-version: 11.0.x
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
       - name: Test the store, replication, rooms and hubs
         shell: bash
-        env:
-          ROLL_FORWARD: ${{ matrix.runtime == 10 && 'Minor' || 'LatestMajor' }}
-          # The sample Quiz uses AddValidation, whose generated code must be compiled for .NET 11 to run there.
-          FILTER: ${{ matrix.runtime == 10 && 'Category!=Slow' || 'FullyQualifiedName!~QuizSpecs' }}
         run: |
           status=0
           for part in Store Replication FleetStore Rooms SignalR; do
-            dotnet test "tests/ClusterActors.$part.Tests" --filter "$FILTER" --environment "DOTNET_ROLL_FORWARD=$ROLL_FORWARD" \
-              --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
+            dotnet test "tests/ClusterActors.$part.Tests" --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
           done
           exit "$status"
       - if: failure() || cancelled()

@@ -23,7 +23,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-dotnet@v4
         with:
-          dotnet-version: 10.0.x
+          dotnet-version: 11.0.x
       - name: Check that the tag names the version
         run: |
           version=$(dotnet msbuild src/ClusterActors.Actors -getProperty:Version)

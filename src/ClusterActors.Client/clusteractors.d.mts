@@ -28,7 +28,7 @@ export interface FleetOptions {
   token?: string | null | (() => string | Promise<string>);
   /** How long a server may take to reply, in ms. The default is 5000. */
   timeout?: number;
-  /** The WebSocket class. Before Node.js 22, pass the one from the package `ws`. */
+  /** The WebSocket class, if it is not the global one. */
   webSocket?: unknown;
 }
 

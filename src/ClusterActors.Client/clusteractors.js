@@ -57,7 +57,7 @@ class FleetClient {
    * @param key       Clients with the same key get the same worker while it is up.
    * @param token     The access token: a string, or a function that returns one (or a promise) before each connection.
    * @param timeout   How long a server may take to reply, in ms.
-   * @param webSocket The WebSocket class. Before Node.js 22, pass the one from the package ws.
+   * @param webSocket The WebSocket class, if it is not the global one.
    */
   constructor({ managers = [], worker = null, key = null, token = null, timeout = 5000, webSocket = globalThis.WebSocket }) {
     if (!webSocket) throw new Error("WebSocket is not available. Pass { webSocket: require('ws') } to FleetClient.");

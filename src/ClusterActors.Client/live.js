@@ -1001,7 +1001,7 @@ globalThis.ClusterActors = (() => {
     }
   }
 
-  // Node.js 18 and React Native have no global crypto.
+  // React Native has no global crypto.
   const randomWord = () => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
   const randomName = () => Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
 

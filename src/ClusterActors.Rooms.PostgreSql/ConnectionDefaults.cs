@@ -75,10 +75,6 @@ internal static class ConnectionDefaults
         var own = builder.ConnectionStringBuilder;
         (own.Host, own.Pooling, own.TargetSessionAttributes) = (host, false, null);
 
-        // Multiplexing needs a pool. Npgsql 11 does not have that property, so only its keyword is used.
-        if (own.ShouldSerialize("Multiplexing"))
-            own["Multiplexing"] = false;
-
         // A Unix socket refuses the options of TCP, and Npgsql refuses an interval without a time.
         if (host[0] == '@' || Path.IsPathRooted(host) || own.TcpKeepAliveTime == 0)
             (own.TcpKeepAliveTime, own.TcpKeepAliveInterval) = (0, 0);

@@ -18,10 +18,4 @@ public class DependencySpecs
         Assert.False(unresolved[false].Any(), string.Join('\n', unresolved[false]));
         Assert.True(unresolved[true].Any(), "Durable data may work now. Remove it from docs/reference/known-limitations.md and from this test.");
     }
-
-    [Theory]
-    [InlineData("ClusterActors.Rooms.PostgreSql")]
-    [InlineData("ClusterActors.PostgreSql")]
-    public void Nothing_uses_the_property_that_Npgsql_11_removes(string project) =>
-        Assert.DoesNotContain(Assemblies.ModuleOf(project).GetMemberReferences(), member => member.Name.EndsWith("_Multiplexing", StringComparison.Ordinal));
 }

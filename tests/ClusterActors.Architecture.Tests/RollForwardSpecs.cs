@@ -2,7 +2,7 @@ using ClusterActors.TestSupport;
 
 namespace ClusterActors.Architecture.Tests;
 
-/// <summary>Without this setting, a program for .NET 10 exits with 150 on a machine that has only .NET 11.</summary>
+/// <summary>Without this setting, a program exits with 150 on a machine that has only a newer .NET.</summary>
 public class RollForwardSpecs
 {
     [Theory]

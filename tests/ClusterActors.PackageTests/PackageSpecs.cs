@@ -60,7 +60,7 @@ public sealed class PackageSpecs
             console,
             _packages.Root,
             [
-                "--set", "worker.handler=\"corner_shop.Greeter, corner-shop/corner-shop/bin/Debug/net10.0/corner-shop.dll\"", "--set", "node=by-file",
+                "--set", "worker.handler=\"corner_shop.Greeter, corner-shop/corner-shop/bin/Debug/net11.0/corner-shop.dll\"", "--set", "node=by-file",
                 .. FreePorts.SelectMany(setting => new[] { "--set", setting }),
             ]);
         Assert.Equal("Hello Bo", await FirstLineAsync("run", "--no-build", "--project", "caller", "--", other.Manager.ToString()));
@@ -74,7 +74,7 @@ public sealed class PackageSpecs
         var folder = Directory.CreateDirectory(_packages.Within("wrong-room")).FullName;
         await File.WriteAllTextAsync(Path.Combine(folder, "Wrong.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup><PackageReference Include="ClusterActors.SignalR" Version="VERSION" /></ItemGroup>
             </Project>
             """.Replace("VERSION", typeof(PackageSpecs).Assembly.GetName().Version!.ToString(3), StringComparison.Ordinal));
@@ -100,7 +100,7 @@ public sealed class PackageSpecs
         var folder = Directory.CreateDirectory(_packages.Within("mixed")).FullName;
         await using (var older = await ZipFile.OpenAsync(Path.Combine(folder, "ClusterActors.Testing.0.9.0.nupkg"), ZipArchiveMode.Create))
         {
-            older.CreateEntry("lib/net10.0/ClusterActors.Testing.dll");
+            older.CreateEntry("lib/net11.0/ClusterActors.Testing.dll");
             await using var manifest = new StreamWriter(await older.CreateEntry("ClusterActors.Testing.nuspec").OpenAsync());
             await manifest.WriteAsync("<package><metadata><id>ClusterActors.Testing</id><version>0.9.0</version></metadata></package>");
         }
@@ -108,7 +108,7 @@ public sealed class PackageSpecs
         await File.WriteAllTextAsync(Path.Combine(folder, "Mixed.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <RestoreAdditionalProjectSources>{folder}</RestoreAdditionalProjectSources>
               </PropertyGroup>
               <ItemGroup>
@@ -146,7 +146,7 @@ public sealed class PackageSpecs
         var manifest = Read(Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Actors.*.nupkg")), ".nuspec");
         var tool = Assert.Single(Directory.GetFiles(_packages.Within("packages"), "ClusterActors.Node.any.*.nupkg"));
 
-        Assert.Contains("id=\"Akka.Remote\" version=\"[1.5.74, 1.6.0-a)\"", manifest, StringComparison.Ordinal);
+        Assert.Contains("id=\"Akka.Remote\" version=\"[1.5.75, 1.6.0-a)\"", manifest, StringComparison.Ordinal);
         Assert.Contains("\"Akka.Remote/1.5.75\"", Read(tool, "ClusterActors.Node.deps.json"), StringComparison.Ordinal);
     }
 
@@ -263,7 +263,7 @@ public sealed class PackageSpecs
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), "System.Console.WriteLine();");
         await File.WriteAllTextAsync(Path.Combine(folder, "Everything.csproj"), $"""
             <Project Sdk="Microsoft.NET.Sdk.Web">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="ClusterActors.SignalR;ClusterActors.SignalR.Client;ClusterActors.Web" Version="{version}" />
                 <PackageReference Include="ClusterActors.PostgreSql;ClusterActors.Testing" Version="{version}" />
@@ -343,13 +343,12 @@ public sealed class PackageSpecs
         await using var node = await NodeProcess.RunAsync("clustersSwitch=0", "port=[0]", "security.allowedOrigins=[null]");
         var worker = $"127.0.0.1:{node.BusinessPorts[0]}";
 
-        // Node.js 20 has a WebSocket only when it is told so.
         const string Talk = "const fleet = new FleetClient({ worker: process.argv[2] }); fleet.onstate = state => state.name === 'connected' && fleet.send('hello'); fleet.onmessage = text => { console.log(text); process.exit(); };";
         await File.WriteAllTextAsync(Path.Combine(folder, "module.mjs"), $"import Same, {{ FleetClient, watch }} from 'clusteractors'; if (Same !== FleetClient || !watch) throw 1; {Talk}");
         await File.WriteAllTextAsync(Path.Combine(folder, "script.cjs"), $"const {{ FleetClient, follow }} = require('clusteractors'); if (!follow) throw 1; {Talk}");
         foreach (var script in new[] { "module.mjs", "script.cjs" })
         {
-            var (exitCode, output) = await Tools.RunNodeAsync(folder, "--experimental-websocket", script, worker);
+            var (exitCode, output) = await Tools.RunNodeAsync(folder, script, worker);
             Assert.True(exitCode == 0 && output.Contains("hello", StringComparison.Ordinal), $"{script}: {output}");
         }
 

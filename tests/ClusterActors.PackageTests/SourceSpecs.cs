@@ -66,7 +66,7 @@ public sealed class SourceSpecs : IDisposable
                 ? link.Replace("README.md", "news.md", StringComparison.Ordinal)
                 : "See docs/news.md in the source repository.",
             manifest.Descendants().Single(element => element.Name.LocalName == "releaseNotes").Value);
-        Assert.Equal(link, (string?)JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(output, "net10.0/npm/package/package.json")))!["homepage"]);
+        Assert.Equal(link, (string?)JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(output, "net11.0/npm/package/package.json")))!["homepage"]);
 
         async Task<string> GitAsync(params string[] arguments)
         {
@@ -83,7 +83,7 @@ public sealed class SourceSpecs : IDisposable
         await CopyAsync(source);
         await WriteAsync("Shop/Shop.csproj", """
             <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><LangVersion>latest</LangVersion></PropertyGroup>
+              <PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><LangVersion>latest</LangVersion></PropertyGroup>
             </Project>
             """);
 
@@ -93,7 +93,7 @@ public sealed class SourceSpecs : IDisposable
         await DotnetAsync("sln", "add", "Shop", Path.Combine(source, "src", project));
         await DotnetAsync(["build", "-warnaserror", Tools.WithCompilerServer, .. options]);
 
-        Assert.True(File.Exists(Path.Combine(_folder.Path, $"My Shop/Shop/bin/Debug/net10.0/{project}.dll")));
+        Assert.True(File.Exists(Path.Combine(_folder.Path, $"My Shop/Shop/bin/Debug/net11.0/{project}.dll")));
     }
 
     private async Task WriteAsync(string name, string text)

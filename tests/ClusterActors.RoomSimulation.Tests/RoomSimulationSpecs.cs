@@ -37,7 +37,7 @@ public class RoomSimulationSpecs
     [Trait("Category", "Gate")]
     public async Task A_seed_makes_the_recorded_attempts_with_the_recorded_outcomes(int seed)
     {
-        Skip.IfNot(OperatingSystem.IsLinux() && Environment.Version.Major == 10, "needs Linux and .NET 10, whose order of steps is recorded");
+        Skip.IfNot(OperatingSystem.IsLinux() && Environment.Version.Major == 11, "needs Linux and .NET 11, whose order of steps is recorded");
         var history = (await RunAsync($"{seed}")).Output.TrimEnd().Split('\n');
 
         string[] trace = [.. history.Where(line => Regex.IsMatch(line, "  call: | The call | answers ")).Take(150), history[^1]];

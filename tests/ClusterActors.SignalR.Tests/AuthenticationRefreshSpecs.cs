@@ -5,13 +5,12 @@ using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
-/// <summary>From .NET 11 on, a client can replace the token of its open connection. <c>tests/platforms/run net11</c> runs these tests.</summary>
+/// <summary>A client can replace the token of its open connection.</summary>
 public sealed class AuthenticationRefreshSpecs
 {
     [Authorize]
@@ -22,17 +21,14 @@ public sealed class AuthenticationRefreshSpecs
         public Task Tell(string user, string text) => Clients.User(user).SendAsync("on", text);
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_connection_keeps_its_id_and_its_messages_after_a_refresh_that_only_its_instance_offers()
     {
-        var enable = typeof(HttpConnectionDispatcherOptions).GetProperty("EnableAuthenticationRefresh");
-        Skip.If(enable is null, "needs .NET 11");
-
         // One connection fills an instance, which must still accept a refresh.
         await using var fleet = new WebFleet
         {
             Settings = ["worker:maxClientCount=1"],
-            MapMore = (node, app) => app.MapHub<AccountHub>("/account", options => enable.SetValue(options, node == "worker-2")),
+            MapMore = (node, app) => app.MapHub<AccountHub>("/account", options => options.EnableAuthenticationRefresh = node == "worker-2"),
         };
         await fleet.InitializeAsync();
         var url = $"{fleet.Worker(1)}/account";
@@ -53,16 +49,14 @@ public sealed class AuthenticationRefreshSpecs
         Assert.Equal("welcome", await bo.ReceiveAsync());
     }
 
-    [SkippableFact]
+    [Fact]
     public async Task A_refresh_without_sticky_sessions_fails_the_start()
     {
-        var enable = typeof(HttpConnectionDispatcherOptions).GetProperty("EnableAuthenticationRefresh");
-        Skip.If(enable is null, "needs .NET 11");
         using var files = new TemporaryFiles();
         var builder = WebFleet.CreateBuilder($"dataDirectory={files.Root}");
         builder.Services.AddSignalR().AddClusterActors().WithoutStickySessions();
         await using var app = builder.Build();
-        app.MapHub<TypedHub>("/typed", options => enable.SetValue(options, true));
+        app.MapHub<TypedHub>("/typed", options => options.EnableAuthenticationRefresh = true);
 
         var failure = await Assert.ThrowsAsync<Actors.StartupException>(() => app.StartAsync().WaitAsync(Eventually.Limit));
         await app.StopAsync();

@@ -19,7 +19,7 @@ public sealed class JavaScriptClient : IAsyncLifetime, IDisposable
         if (!Tools.Has("node") || !Tools.Has("npm"))
             return;
         var (exitCode, output) = await Tools.RunAsync(
-            "npm", Files.Root, "install", "--prefix", Files.Root, "--no-audit", "--no-fund", "@microsoft/signalr@10", "@microsoft/signalr-protocol-msgpack@10");
+            "npm", Files.Root, "install", "--prefix", Files.Root, "--no-audit", "--no-fund", "@microsoft/signalr@11", "@microsoft/signalr-protocol-msgpack@11");
         Problem = exitCode == 0 ? null : $"npm cannot install @microsoft/signalr: {output}";
     }
 

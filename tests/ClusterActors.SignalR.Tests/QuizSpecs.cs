@@ -23,7 +23,6 @@ public sealed class QuizSpecs
     [SkippableFact]
     public async Task Two_players_meet_in_the_lobby_and_reach_the_leaderboard()
     {
-        Skip.If(Environment.Version.Major > 10, "needs .NET 10, for which AddValidation has generated the sample's code");
         await using var app = new QuizApp();
         using var http = app.CreateClient(new() { HandleCookies = false });
         Assert.Equal(HttpStatusCode.Unauthorized, (await http.PostAsync("/quiz/negotiate", null)).StatusCode);

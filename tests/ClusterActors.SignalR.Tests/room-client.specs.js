@@ -38,7 +38,7 @@ async function begin(context, callback) {
   return { server, rooms, board, views, errors, stop, stream };
 }
 
-// Timers of a second or more wait for the returned function. Node.js 18 cannot mock timers.
+// Timers of a second or more wait for the returned function.
 function holdLongTimers(context) {
   const [held, start] = [new Map(), setTimeout];
   context.mock.method(globalThis, "setTimeout", (callback, time) => {

@@ -27,7 +27,7 @@ internal sealed class DevBalancer(IReadOnlyList<(string Name, int Port)> instanc
         var uri = request.RequestUri!;
         var negotiates = request.Method == HttpMethod.Post && uri.AbsolutePath.EndsWith("/negotiate", StringComparison.OrdinalIgnoreCase);
 
-        // The authentication refresh of .NET 11 has the token in a header.
+        // An authentication refresh has the token in a header.
         var token = request.Headers.TryGetValues("X-SignalR-Connection-Token", out var named) ? named.First() : HttpUtility.ParseQueryString(uri.Query)["id"];
         if (!negotiates && token is not null && _tokens.TryGetValue(token, out var owner))
             return await SendToAsync(owner, request, cancellationToken);

@@ -68,7 +68,7 @@ internal sealed class PublishedJson
         }
     }
 
-    /// <summary>Whether an option has the value of the web defaults. Each options object has its own lists, such as the type classifiers of .NET 11.</summary>
+    /// <summary>Whether an option has the value of the web defaults. Each options object has its own lists, such as the type classifiers.</summary>
     public static bool HasDefault(JsonSerializerOptions options, PropertyInfo option) =>
         (option.GetValue(options), option.GetValue(JsonSerializerOptions.Web)) switch
         {

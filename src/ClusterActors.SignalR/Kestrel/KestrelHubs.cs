@@ -53,7 +53,7 @@ internal sealed class KestrelHubs(IServiceProvider services, IEnumerable<HubPath
         _mapped.Task.ContinueWith(_ => callback(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     /// <summary>Lists the hubs among the application's endpoints, in the order in which they were mapped.</summary>
-    /// <remarks>A hub has further endpoints below its path, such as <c>refresh</c> in .NET 11. Only that for negotiation can be told apart.</remarks>
+    /// <remarks>A hub has further endpoints below its path, such as <c>refresh</c>. Only that for negotiation can be told apart.</remarks>
     public HubPath[] ReadEndpoints()
     {
         HubPath[] mapped =

@@ -54,7 +54,7 @@ public static class SignalRBuilderExtensions
     /// <remarks>
     /// The client's <c>connectionId</c> then differs from <see cref="HubCallerContext.ConnectionId"/>. The application does not start if a
     /// hub allows stateful reconnect or excludes WebSockets. Blazor Server is not affected, and still needs sticky sessions.
-    /// So does the authentication refresh of .NET 11.
+    /// So does authentication refresh.
     /// </remarks>
     /// <param name="builder">The result of <see cref="AddClusterActors"/>.</param>
     /// <exception cref="InvalidOperationException"><see cref="AddClusterActors"/> has not been called.</exception>

@@ -46,8 +46,7 @@ internal static class StatelessNegotiation
                     + "Remove either AllowStatefulReconnects from its MapHub, or the call of WithoutStickySessions.");
         }
 
-        // The option exists from .NET 11 on.
-        if (options?.GetType().GetProperty("EnableAuthenticationRefresh")?.GetValue(options) is true)
+        if (options is { EnableAuthenticationRefresh: true })
         {
             throw new StartupException(
                 $"The hub {hub} enables authentication refresh, which needs sticky sessions because a refresh must reach the instance of its connection. "

@@ -35,7 +35,7 @@ public sealed class RunningAuction : IAsyncDisposable
     /// <param name="configuration">Their build configuration.</param>
     public async Task StartAsync(string[] clusteractors, string folder, string configuration)
     {
-        var handler = $"Auction.Worker.AuctionHandler, {folder}/Worker/bin/{configuration}/net10.0/Auction.Worker.dll";
+        var handler = $"Auction.Worker.AuctionHandler, {folder}/Worker/bin/{configuration}/net11.0/Auction.Worker.dll";
         await Tools.RunAsync("mkfifo", _folder.Path, Input);
         await RunAsync("\nready: ", Input, [$"Authentication__Schemes__Bearer__Authority={_page}", $"TMPDIR={_folder.Path}", .. clusteractors, "dev", "--random-ports", "--handler", handler]);
         await RunAsync(

@@ -32,7 +32,6 @@ public sealed class BankBackupSpecs(PostgreSqlServer server) : IClassFixture<Pos
     public async Task A_backup_under_load_restores_all_money_logins_keys_and_rows_in_the_other_storage_mode()
     {
         Requires.Linux("signals");
-        SampleBank.RequireItsRuntime();
         var database = await server.CreateSchemaAsync();
         using var folder = new ScratchFolder();
         var (first, second) = (Path.Combine(folder.Path, "first"), Path.Combine(folder.Path, "second"));

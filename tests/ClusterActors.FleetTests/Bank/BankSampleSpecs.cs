@@ -11,7 +11,6 @@ public sealed class BankSampleSpecs
     public async Task A_payment_during_a_restart_reaches_the_table_once_and_a_removed_owner_sees_nothing()
     {
         Requires.Linux("signals");
-        SampleBank.RequireItsRuntime();
         Skip.IfNot(Browser.IsThere, "needs chromium");
         using var data = new ScratchFolder();
         var port = FreePort.Next();
@@ -53,7 +52,6 @@ public sealed class BankSampleSpecs
     [InlineData(true)]
     public async Task A_payment_without_a_reply_arrives_once_after_a_reload(bool hasArrived)
     {
-        SampleBank.RequireItsRuntime();
         Skip.IfNot(Browser.IsThere, "needs chromium");
         using var data = new ScratchFolder();
         var port = FreePort.Next();
@@ -80,7 +78,6 @@ public sealed class BankSampleSpecs
     [SkippableFact]
     public async Task A_fleet_with_a_new_data_directory_has_a_new_table()
     {
-        SampleBank.RequireItsRuntime();
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using var browser = Browser.Start();
         foreach (var user in new[] { "ann", "bo" })

@@ -22,9 +22,6 @@ internal sealed class SampleBank : IAsyncDisposable
     /// <param name="database">The fleet's PostgreSQL; null for the embedded store.</param>
     public SampleBank(string? database) => _instances = [.. _addresses.Select((_, index) => Start(index, database))];
 
-    /// <summary>Skips the test on a newer .NET, where the generated code of <c>AddValidation</c> fails to load.</summary>
-    public static void RequireItsRuntime() => Skip.If(Environment.Version.Major > 10, "needs .NET 10, for which the sample is compiled");
-
     public static string Folder { get; } = Path.Combine(Repository.Root, "samples/Bank");
 
     public static string Program => Programs.Published("Bank");

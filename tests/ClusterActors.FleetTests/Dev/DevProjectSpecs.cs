@@ -112,7 +112,7 @@ public sealed class DevProjectSpecs : IClassFixture<PostgreSqlServer>, IDisposab
     public async Task A_project_that_cannot_form_a_fleet_is_reported(string sdk, string program, int exitCode, string error)
     {
         var shop = Directory.CreateDirectory(Path.Combine(_folder.Path, "Shop")).FullName;
-        const string Properties = "<PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>";
+        const string Properties = "<PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings></PropertyGroup>";
         await File.WriteAllTextAsync(Path.Combine(shop, "Shop.csproj"), $"<Project Sdk=\"{sdk}\">{Properties}</Project>");
         await File.WriteAllTextAsync(Path.Combine(shop, "Program.cs"), program);
         await using var dev = Start("< /dev/null", shop, "--workers", "1");

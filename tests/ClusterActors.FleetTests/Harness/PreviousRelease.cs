@@ -20,7 +20,8 @@ internal static class PreviousRelease
     /// <summary>The Helm chart of the last release.</summary>
     public static string Chart => PathOf("deploy/helm/clusteractors");
 
-    private static string FileOf(string project, string name) => PathOf($"{project}/bin/Debug/net10.0/{name}");
+    // That release may have another target framework.
+    private static string FileOf(string project, string name) => Path.Combine(Directory.GetDirectories(PathOf($"{project}/bin/Debug")).Single(), name);
 
     private static string PathOf(string relative)
     {

@@ -59,7 +59,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         await using var node = await StartNodeAsync();
 
-        using var script = Tools.Start("node", _files.Root, "--experimental-websocket", WriteNpmExample(1, "example.mjs", node));
+        using var script = Tools.Start("node", _files.Root, WriteNpmExample(1, "example.mjs", node));
 
         Assert.Equal("Hello hello", await FirstLineAsync(script));
     }
@@ -98,7 +98,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
         await using var node = await StartNodeAsync(RequireTokens);
 
-        var (exitCode, output) = await Tools.RunNodeAsync(_files.Root, "--experimental-websocket", WriteNpmExample(4, "example.mjs", node));
+        var (exitCode, output) = await Tools.RunNodeAsync(_files.Root, WriteNpmExample(4, "example.mjs", node));
 
         Assert.True(exitCode == 0, output);
         Assert.Matches(@"^Sign in again: \S+ refused the connection \(401\): .*token", output);

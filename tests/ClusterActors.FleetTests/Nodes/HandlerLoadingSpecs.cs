@@ -81,11 +81,11 @@ public sealed class HandlerLoadingSpecs : IDisposable
     [Fact]
     public async Task The_assembly_for_this_system_under_runtimes_replaces_the_placeholder()
     {
-        CompileLibrary("runtimes/unix/lib/net10.0/Driver.dll", "real");
+        CompileLibrary("runtimes/unix/lib/net11.0/Driver.dll", "real");
         CompileHandler("return Library.Text;", references: CompileLibrary("Driver.dll", "not supported on this platform"));
         WriteDeps("""
-            "runtime": { "lib/net10.0/Driver.dll": {} },
-            "runtimeTargets": { "runtimes/unix/lib/net10.0/Driver.dll": { "rid": "unix", "assetType": "runtime" } }
+            "runtime": { "lib/net11.0/Driver.dll": {} },
+            "runtimeTargets": { "runtimes/unix/lib/net11.0/Driver.dll": { "rid": "unix", "assetType": "runtime" } }
             """);
 
         Assert.Equal("real", (await AskAsync()).Answer);
@@ -146,7 +146,7 @@ public sealed class HandlerLoadingSpecs : IDisposable
 
         // The build of a handler copies this assembly too, and the handler must still implement the node's interface.
         File.Copy(Programs.Published("ClusterActors.Actors"), Within("ClusterActors.Actors.dll"));
-        WriteDeps(""" "runtime": { "lib/net10.0/Newtonsoft.Json.dll": {}, "lib/net10.0/ClusterActors.Actors.dll": {} } """);
+        WriteDeps(""" "runtime": { "lib/net11.0/Newtonsoft.Json.dll": {}, "lib/net11.0/ClusterActors.Actors.dll": {} } """);
 
         Assert.Equal("own", (await AskAsync()).Answer);
     }

@@ -20,7 +20,6 @@ public sealed class SamplePagesSpecs : IDisposable
     [SkippableFact]
     public async Task Each_sample_at_the_same_address_shows_its_own_page()
     {
-        SampleBank.RequireItsRuntime();
         await using var browser = StartBrowser();
         (string Folder, string Program, string Title, string File)[] samples =
         [
@@ -121,7 +120,6 @@ public sealed class SamplePagesSpecs : IDisposable
     public async Task Quiz_keeps_the_own_answer_the_clock_and_the_result_through_reloads_and_a_crash()
     {
         Requires.Linux("signals");
-        SampleBank.RequireItsRuntime();
         await using var browser = StartBrowser();
         await using var first = await StartAsync("samples/Quiz");
 

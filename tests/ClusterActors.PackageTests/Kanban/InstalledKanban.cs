@@ -34,8 +34,6 @@ public sealed class InstalledKanban(Packages packages)
     private async Task CopyAndInstallAsync()
     {
         Skip.IfNot(Tools.Has("node") && Tools.Has("npm"), "needs Node.js and npm");
-        var (isOld, _) = await Tools.RunNodeAsync(packages.Root, "-e", "process.exit(process.features.require_module ? 0 : 1)");
-        Skip.If(isOld != 0, "Vite needs Node.js 20.19, 22.12 or newer");
         foreach (var folder in new[] { "", "web", "web/src" })
         {
             var copy = Directory.CreateDirectory(Path.Combine(Project, folder)).FullName;
@@ -47,7 +45,7 @@ public sealed class InstalledKanban(Packages packages)
         var configuration = Path.Combine(Web, "vite.config.ts");
         await File.WriteAllLinesAsync(configuration, (await File.ReadAllLinesAsync(configuration)).Where(line => line.Trim() != "...clientFromSource,"));
         var package = Assert.Single(Directory.GetFiles(packages.Within("packages"), "clusteractors-*.tgz"));
-        var (exitCode, output) = await Tools.RunAsync("npm", Web, "install", "--no-audit", "--no-fund", package, "jsdom@26");
+        var (exitCode, output) = await Tools.RunAsync("npm", Web, "install", "--no-audit", "--no-fund", package, "jsdom@31");
         Skip.If(exitCode != 0 && !output.Contains("ERESOLVE", StringComparison.Ordinal), $"npm cannot install React and Vite: {output}");
         Assert.True(exitCode == 0, output);
     }
@@ -58,7 +56,7 @@ public sealed class InstalledKanban(Packages packages)
         var project = XDocument.Load(file);
         var version = typeof(InstalledKanban).Assembly.GetName().Version!.ToString(3);
         project.Descendants("PropertyGroup").First().Add(
-            new XElement("TargetFramework", "net10.0"), new XElement("RollForward", "Major"),
+            new XElement("TargetFramework", "net11.0"), new XElement("RollForward", "Major"),
             new XElement("Nullable", "enable"), new XElement("ImplicitUsings", "enable"));
         foreach (var reference in project.Descendants("ProjectReference").ToList())
         {

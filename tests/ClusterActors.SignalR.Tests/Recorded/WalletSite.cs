@@ -67,10 +67,6 @@ public static partial class WalletSite
             using var response = await client.GetAsync(new Uri(url));
             var headers = response.Headers.Select(header => header.Key).Except(["Date", "Server", "Transfer-Encoding"]).Order(StringComparer.Ordinal);
             var body = Variable().Replace(await response.Content.ReadAsStringAsync(), "");
-
-            // ASP.NET Core 11 has another default title than the version of the recordings.
-            if (Environment.Version.Major > 10)
-                body = body.Replace("\"Internal Server Error\"", "\"An error occurred while processing your request.\"", StringComparison.Ordinal);
             return $"{(int)response.StatusCode} {response.Content.Headers.ContentType?.MediaType} [{string.Join(' ', headers)}] {body}";
         }
         catch (HttpRequestException)

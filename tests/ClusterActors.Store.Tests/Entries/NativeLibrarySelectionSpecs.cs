@@ -26,7 +26,7 @@ public sealed class NativeLibrarySelectionSpecs
         files.Write("App.csproj", $"""
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <OutputType>Exe</OutputType>
                 <UseAppHost>false</UseAppHost>
                 <NuGetAudit>false</NuGetAudit>

@@ -7,6 +7,7 @@ using System.Runtime.InteropServices;
 using ClusterActors.TestSupport;
 using ClusterActors.Transport.Tls;
 using Xunit;
+using TlsSession = ClusterActors.Transport.Tls.TlsSession;
 
 namespace ClusterActors.Transport.Tests.Connections;
 

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ClusterActors.Transport.Tls;
 using Xunit;
+using TlsSession = ClusterActors.Transport.Tls.TlsSession;
 
 namespace ClusterActors.Transport.Tests.Connections;
 

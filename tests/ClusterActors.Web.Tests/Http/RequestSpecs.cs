@@ -27,7 +27,6 @@ public sealed class RequestSpecs
             (WithBody("{} {}"), 400, "not valid JSON"),
             (WithBody(new string('[', 1000)), 400, "depth"),
             (WithBody("\u00ef\u00bb\u00bf{}"), 400, "part must be a text"), // a byte order mark is skipped
-            ("GET /api/v1/log HTTP/1.1\r\nHost: xn--\r\nConnection: close\r\n\r\n", 421, "http.publicNames"),
         ];
         await using var node = await WebNode.StartAsync("clustersSwitch=0");
         using (var aborted = await ConnectAsync(node))
@@ -37,8 +36,7 @@ public sealed class RequestSpecs
             aborted.Reset();
         }
 
-        // ASP.NET Core 11 drops a request with invalid Punycode before it reaches the application.
-        foreach (var (request, status, reason) in rows.Where(row => row.Status != 421 || Environment.Version.Major == 10))
+        foreach (var (request, status, reason) in rows)
         {
             using var peer = await ConnectAsync(node);
             await peer.SendAsync(Encoding.Latin1.GetBytes(request));

@@ -8,7 +8,7 @@ build_baseline_handlers() {
   mkdir -p "$work/handlers" && cp "$here"/Threads/{AsyncEcho,FanOutHandler}.cs "$work/handlers/" || return 1
   cat >"$work/handlers/Handlers.csproj" <<PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework><ImplicitUsings>enable</ImplicitUsings><Nullable>enable</Nullable></PropertyGroup>
   <ItemGroup><Reference Include="$(dirname "${earlier[-1]}")/ClusterActors.*.dll" Private="false" /></ItemGroup>
 </Project>
 PROJECT

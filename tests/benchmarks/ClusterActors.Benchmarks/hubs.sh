@@ -10,7 +10,7 @@ hubs() {
   is_baseline HUBS_BASELINE && build_project "$project" || return 1
   # shellcheck disable=SC2086
   PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH IDLE_CLIENTS=$IDLE_CLIENTS \
-    dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Hubs.dll" $HUBS_PARTS >"$work/hubs" || status=1
+    dotnet "$project/bin/Release/net11.0/ClusterActors.Benchmarks.Hubs.dll" $HUBS_PARTS >"$work/hubs" || status=1
   while IFS='|' read -r measured result goal verdict; do
     record hubs "$measured" "$result" "$goal" "$verdict"
   done <"$work/hubs"

@@ -46,7 +46,7 @@ rooms() {
       pooled-saves) start_postgres && start_pooler ;;
       store) export ROOMS_REDIS_PORT && start_peer redis && ROOMS_REDIS_PORT=$(value --port "${peer_options[redis]}") ;;
     esac || return 1
-    PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH dotnet "$project/bin/Release/net10.0/ClusterActors.Benchmarks.Rooms.dll" "$part" >"$work/rooms" || return 1
+    PAIRS=$PAIRS SECONDS_EACH=$SECONDS_EACH dotnet "$project/bin/Release/net11.0/ClusterActors.Benchmarks.Rooms.dll" "$part" >"$work/rooms" || return 1
     while IFS='|' read -r detail result goal outcome; do record rooms "$detail" "$result" "$goal" "$outcome"; done <"$work/rooms"
     stop_all
   done

@@ -34,7 +34,7 @@ readonly SLICE=0.2 # seconds that one side of a pair runs at a time: the speed o
 readonly READY_TRIES=5
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 root=$(cd "$here/../../.." && pwd)
-benchmarks="$here/bin/Release/net10.0/ClusterActors.Benchmarks.dll"
+benchmarks="$here/bin/Release/net11.0/ClusterActors.Benchmarks.dll"
 work=$(mktemp -d "${TMPDIR:-/tmp}/clusteractors-bench.XXXXXX")
 
 # A fleet on several machines needs a secret, which encrypts the links between its nodes.
@@ -426,7 +426,7 @@ build() { # SCENARIO...
     read -r -a node <<<"$NODE_COMMAND"
   else
     build_project "$root/src/ClusterActors.Node" || return 1
-    node=(dotnet "$root/src/ClusterActors.Node/bin/Release/net10.0/ClusterActors.Node.dll")
+    node=(dotnet "$root/src/ClusterActors.Node/bin/Release/net11.0/ClusterActors.Node.dll")
   fi
   for scenario in "$@"; do
     [[ $scenario =~ ^(async|websocket|wss|groups|links|secure-links|commands|threads|authority|failover|rollout|store-move|postgresql)$ ]] || continue

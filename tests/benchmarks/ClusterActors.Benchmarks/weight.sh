@@ -103,7 +103,7 @@ weight_many() {
 weight() {
   local project=$root/tests/benchmarks/ClusterActors.Benchmarks.Weight application postgres postgres_port part http_port begun seconds status=0
   local -a in_fleet=("--with=$WEIGHT_WITH" --ClusterActors:{host=127.0.0.1,"security:secretFile=$secret"})
-  application=$project/bin/Release/net10.0/${WEIGHT_TUNED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
+  application=$project/bin/Release/net11.0/${WEIGHT_TUNED:+precompiled/}ClusterActors.Benchmarks.Weight.dll
   if [[ -z $WEIGHT_TUNED ]]; then
     build_project "$project" || return 1
   elif [[ -z $NO_BUILD ]]; then

@@ -20,7 +20,7 @@ width() {
       postgresql) start_postgres && options+=(--postgresql "$ROOMS_POSTGRES" --database-process "$server_pid") ;;
       *) say "width: unknown store $store; allowed are embedded, postgresql"; false ;;
     esac || return 1
-    dotnet "${WIDTH_PROGRAM:-$project/bin/Release/net10.0/ClusterActors.Benchmarks.Width.dll}" "${options[@]}" >"$work/width" || status=1
+    dotnet "${WIDTH_PROGRAM:-$project/bin/Release/net11.0/ClusterActors.Benchmarks.Width.dll}" "${options[@]}" >"$work/width" || status=1
     while IFS='|' read -r measured result goal outcome; do record width "$store, $measured" "$result" "$goal" "$outcome"; done <"$work/width"
     stop_all
   done

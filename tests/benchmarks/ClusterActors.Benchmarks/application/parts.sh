@@ -106,7 +106,7 @@ site_without_load() {
 # ------------------------------------------------------------ run
 
 site_build() { # sets site_program
-  site_program=$site_project/bin/Release/net10.0/ClusterActors.Benchmarks.Application.dll
+  site_program=$site_project/bin/Release/net11.0/ClusterActors.Benchmarks.Application.dll
   if [[ $APPLICATION_BUILD == build ]]; then
     build_project "$site_project" || return 1
   else
