@@ -37,6 +37,20 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    public async Task An_anonymous_room_hub_serves_guests_despite_a_fallback_policy_but_guards_its_own_methods()
+    {
+        await using var guest = await office.EnterAsync("/guests?");
+
+        await CallAsync(guest, "note", "guests", "Write", Hello);
+        await guest.InvokeAsync("ClusterActors.CallAlone", "note", "guests", "Write", JsonElement.Parse(Hello), "key", false);
+        var view = await guest.StreamAsync<JsonElement>("ClusterActors.WatchVersions", "note", "guests", true).FirstAsync();
+        var entry = await guest.StreamAsync<JsonElement>("ClusterActors.Follow", "note", "guests", 0).FirstAsync();
+
+        Assert.All([view, entry], item => Assert.Contains("hello", item.GetRawText(), StringComparison.Ordinal));
+        Assert.Contains("unauthorized", (await Assert.ThrowsAsync<HubException>(() => guest.InvokeAsync("Secret"))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task An_offer_whose_policy_names_another_login_than_its_hub_fails_the_start()
     {
         await using var site = new RoomHubSite(Office.AddServices, MapForBothLogins);

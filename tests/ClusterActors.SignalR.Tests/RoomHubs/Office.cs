@@ -42,6 +42,12 @@ public sealed class Office() : RoomHubSite(AddServices, Map)
 
     public sealed class InlineHub : RoomHub;
 
+    public sealed class GuestHub : RoomHub
+    {
+        [Authorize(Roles = "boss")]
+        public string Secret() => "secret";
+    }
+
     /// <summary>Names its caller as the manual does. Its query can ask for a call while it connects.</summary>
     public sealed class OwnHub(IRooms rooms) : Hub
     {
@@ -51,6 +57,8 @@ public sealed class Office() : RoomHubSite(AddServices, Map)
 
         public Task<string?> Write() => Note.CallAsync(new Write("hello"));
 
+        // ASP.NET Core 11.0 would otherwise apply the fallback policy, because the method is asynchronous.
+        [Authorize]
         public async IAsyncEnumerable<string?> WriteLater()
         {
             await Task.Yield();
@@ -103,6 +111,7 @@ public sealed class Office() : RoomHubSite(AddServices, Map)
         app.MapRoomHub<InlineHub>("/inline", offer => Notes(offer).Call<Write>()).RequireAuthorization(policy => policy.RequireAuthenticatedUser());
         app.MapGroup("/all").RequireAuthorization()
             .MapRoomHub<MemberHub>("/members", offer => Notes(offer).Call<Write>().View(policy: "member").History<string>(policy: "member"));
+        app.MapRoomHub<GuestHub>("/guests", offer => Notes(offer).Call<Write>().View().History<string>()).AllowAnonymous();
         app.MapHub<OwnHub>("/own").RequireAuthorization().AllowAnonymous();
         app.MapGet("/me", (HttpContext http) => http.GetUserIdentifier() ?? "anonymous").RequireAuthorization().AllowAnonymous();
     }
