@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using System.Text;
 
 namespace ClusterActors.Store.Entries;
 
@@ -48,7 +49,7 @@ internal static class RocksLibrary
             }
             catch (Exception failure) when (failure is DllNotFoundException or BadImageFormatException)
             {
-                reason ??= DescribeLoadError(path, failure.Message);
+                reason ??= DescribeLoadError(path, OperatingSystem.IsWindows() ? failure.Message : AskLoader(path) ?? failure.Message);
             }
         }
 
@@ -79,12 +80,18 @@ internal static class RocksLibrary
     /// <summary>Loads the system's library of the same version, for platforms that the package does not cover. Returns 0 if there is none.</summary>
     private static nint InSystem() => !IsPackaged(System) && !OperatingSystem.IsWindows() && NativeLibrary.TryLoad(SystemFileName, out var found) ? found : 0;
 
-    private static string DescribeLoadError(string path, string message)
+    /// <summary>Returns why the system's loader refuses a file. The exception of .NET 11.0 omits that.</summary>
+    private static unsafe string? AskLoader(string path)
     {
-        // .NET's message starts with advice and ends with the loader's error.
-        var reason = message.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)[^1];
-        return reason.Contains("GLIBC_", StringComparison.Ordinal)
-            ? $"RocksDB, which the embedded store needs, requires glibc 2.34 or newer, but this system has an older one: {reason}"
-            : $"RocksDB, which the embedded store needs, cannot be loaded from {path}: {reason}";
+        const int Lazily = 1;
+        var process = NativeLibrary.GetMainProgramHandle();
+        var open = (delegate* unmanaged<byte*, int, nint>)NativeLibrary.GetExport(process, "dlopen");
+        var error = (delegate* unmanaged<nint>)NativeLibrary.GetExport(process, "dlerror");
+        fixed (byte* name = Encoding.UTF8.GetBytes(path + '\0'))
+            return open(name, Lazily) == 0 ? Marshal.PtrToStringUTF8(error()) : null;
     }
+
+    private static string DescribeLoadError(string path, string reason) => reason.Contains("GLIBC_", StringComparison.Ordinal)
+        ? $"RocksDB, which the embedded store needs, requires glibc 2.34 or newer, but this system has an older one: {reason}"
+        : $"RocksDB, which the embedded store needs, cannot be loaded from {path}: {reason}";
 }
