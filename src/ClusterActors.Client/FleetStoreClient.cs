@@ -173,7 +173,7 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <summary>Closes the connection and ends all watches. Calls in flight fail.</summary>
     public ValueTask DisposeAsync() => _connector.DisposeAsync();
 
-    private static JsonTypeInfo<T> WebType<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> WebType<T>() => JsonSerializerOptions.Web.GetTypeInfo<T>();
 
     private static T? Parse<T>(string key, StoredEntry? entry)
     {

@@ -141,7 +141,7 @@ public sealed class TestClient : IAsyncDisposable
     {
         // 1011: the handler failed (RFC 6455 section 7.4.1).
         if (_socket.CloseStatus == WebSocketCloseStatus.InternalServerError)
-            await Task.WhenAny(_log.Failure, Task.Delay(LogTimeout)).ConfigureAwait(false);
+            await ((Task)_log.Failure).WaitAsync(LogTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var cause = _socket.CloseStatus == WebSocketCloseStatus.InternalServerError && _log.Failure.IsCompleted
             ? await _log.Failure.ConfigureAwait(false)
             : null;

@@ -150,7 +150,7 @@ public sealed class TestWorker : IAsyncDisposable
         {
             // Closing connections wait on the test's clock.
             clock?.Advance(TimeSpan.FromSeconds(1));
-            await Task.WhenAny(end, Task.Delay(20)).ConfigureAwait(false);
+            await end.WaitAsync(TimeSpan.FromMilliseconds(20)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await host.StopAsync().ConfigureAwait(false);

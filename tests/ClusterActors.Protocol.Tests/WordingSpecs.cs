@@ -16,7 +16,7 @@ public class WordingSpecs
     };
 
     [Theory]
-    [MemberData(nameof(Texts))]
+    [MemberData(nameof(Texts), DisableDiscoveryEnumeration = true)] // The runner would replace the halves.
     public void Control_and_invisible_characters_are_replaced_with_question_marks(string text, string plain) => Assert.Equal(plain, Wording.WithoutControls(text));
 
     public static TheoryData<string, string> Quotes => new()

@@ -128,7 +128,7 @@ public static class FleetStoreExtensions
         }
     }
 
-    private static JsonTypeInfo<T> WebType<T>() => (JsonTypeInfo<T>)JsonSerializerOptions.Web.GetTypeInfo(typeof(T));
+    private static JsonTypeInfo<T> WebType<T>() => JsonSerializerOptions.Web.GetTypeInfo<T>();
 
     private static T? Parse<T>(string key, DataEntry? entry, JsonTypeInfo<T> type)
     {

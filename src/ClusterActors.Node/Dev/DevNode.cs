@@ -109,7 +109,7 @@ internal sealed class DevNode : IDisposable
             DevCommand.DeleteTemporary($"{prefix}-{_process.Id}-*", _console);
 
         // A process that the handler has started may keep the pipes open.
-        await Task.WhenAny(output, Task.Delay(TimeSpan.FromSeconds(2), _console.Time));
+        await output.WaitAsync(TimeSpan.FromSeconds(2), _console.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         return _process.ExitCode;
     }
 

@@ -11,7 +11,7 @@ internal static class Cultures
 {
     private const string InvariantVariable = "DOTNET_SYSTEM_GLOBALIZATION_INVARIANT";
 
-    // The versions of ICU that .NET 10 searches for.
+    // The versions of ICU that .NET 11 searches for.
     private const int OldestIcu = 60;
     private const int NewestIcu = 90;
 

@@ -39,7 +39,7 @@ public sealed class RoomOffer
         Call((TCall call, PageCaller _) => call, policy);
 
         // A derived call can have a handler of its own.
-        return Json.Input.Options.GetTypeInfo(typeof(TCall)).PolymorphismOptions is null
+        return Json.Input.Options.GetTypeInfo<TCall>().PolymorphismOptions is null
             ? this
             : throw Mistake($"the call {typeof(TCall).Name}", "Its [JsonDerivedType] would let a page make other calls. Offer each of those instead.");
     }

@@ -141,7 +141,7 @@ public abstract class GroupSpecs(string execution)
                 if (text == $"before {before + 1}")
                     before++;
                 else
-                    Assert.Equal(++number, JsonDocument.Parse(text).RootElement.GetProperty("number").GetInt32());
+                    Assert.Equal(++number, JsonElement.Parse(text).GetProperty("number").GetInt32());
                 Assert.True(number <= before, $"{number} has overtaken what was sent before it");
             }
         }

@@ -13,7 +13,7 @@ public class LogSpecs
         node.Send(Signal.Terminate);
         Assert.Equal(0, await node.EndAsync());
 
-        var lines = node.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonDocument.Parse(line).RootElement).ToList();
+        var lines = node.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => JsonElement.Parse(line)).ToList();
         var ready = Assert.Single(lines, line => line.GetProperty("message").GetString()!.StartsWith("ready:", StringComparison.Ordinal));
         Assert.Equal("logger", ready.GetProperty("values").GetProperty("node").GetString());
         Assert.All(lines, line => Assert.Contains(line.GetProperty("level").GetString(), (string[])["debug", "info", "warning", "error"]));

@@ -10,7 +10,7 @@ public class JsonLoggerSpecs
     {
         var line = JsonLogger.Line(entry);
         Assert.DoesNotContain('\n', line);
-        return JsonDocument.Parse(line).RootElement;
+        return JsonElement.Parse(line);
     }
 
     private sealed class Catcher() : LoggingAdapterBase(new LogFormatter())

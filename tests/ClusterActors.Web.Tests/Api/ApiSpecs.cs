@@ -45,7 +45,7 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
             using var response = await node.SendAsync("POST", path, json);
             var text = await response.Content.ReadAsStringAsync();
             Assert.True(response.StatusCode == HttpStatusCode.OK, text);
-            return JsonDocument.Parse(text).RootElement;
+            return JsonElement.Parse(text);
         }
     }
 
@@ -67,7 +67,7 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     {
         using var response = await shared.Node.SendAsync("POST", path, json);
 
-        var problem = JsonDocument.Parse(await response.Content.ReadAsStringAsync()).RootElement;
+        var problem = JsonElement.Parse(await response.Content.ReadAsStringAsync());
         Assert.Equal((status, code), ((int)response.StatusCode, problem.GetProperty("code").GetString()));
         Assert.StartsWith(beginning, problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
     }
@@ -195,7 +195,7 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     }
 
     private static async Task<JsonElement> GetAsync(WebNode node, string path) =>
-        JsonDocument.Parse(await node.Client.GetStringAsync(new Uri(path, UriKind.Relative))).RootElement;
+        JsonElement.Parse(await node.Client.GetStringAsync(new Uri(path, UriKind.Relative)));
 
     /// <summary>A server takes commands once its manager has heard of it and leads. The API may reply with 503 until then.</summary>
     internal static Task ReadyAsync(WebNode node) => Eventually.HoldsAsync(
@@ -204,7 +204,7 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
             using var response = await node.Client.GetAsync(new Uri("/api/v1/fleet", UriKind.Relative));
             if (response.StatusCode == HttpStatusCode.ServiceUnavailable)
                 return false;
-            var fleet = JsonDocument.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync()).RootElement;
+            var fleet = JsonElement.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync());
             return fleet.TryGetProperty("authority", out _)
                 && fleet.GetProperty("nodes").EnumerateArray().Any(server => server.GetProperty("state").GetString() == "up");
         },

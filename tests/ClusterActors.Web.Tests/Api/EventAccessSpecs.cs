@@ -78,6 +78,6 @@ public sealed class EventAccessSpecs
     {
         while (await stream.ReadLineAsync(limit) is not ("event: fleet" or null))
             continue;
-        return JsonDocument.Parse((await stream.ReadLineAsync(limit))!["data: ".Length..]).RootElement;
+        return JsonElement.Parse((await stream.ReadLineAsync(limit))!["data: ".Length..]);
     }
 }

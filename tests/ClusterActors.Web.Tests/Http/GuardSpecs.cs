@@ -53,7 +53,7 @@ public sealed class GuardSpecs
         {
             Assert.Equal(HttpStatusCode.Unauthorized, refused.StatusCode);
             Assert.Equal("application/problem+json", refused.Content.Headers.ContentType!.MediaType);
-            Assert.Equal("not-authorized", JsonDocument.Parse(await refused.Content.ReadAsStringAsync()).RootElement.GetProperty("code").GetString());
+            Assert.Equal("not-authorized", JsonElement.Parse(await refused.Content.ReadAsStringAsync()).GetProperty("code").GetString());
         }
 
         using (var token = await node.SendAsync("GET", "/api/v1/fleet", null, $"Authorization: Bearer {Secret}", "Host: any.example"))

@@ -150,7 +150,7 @@ internal sealed class StoreFleet : ProcessFleet
         data => HasAllReplicas(data) && data.Partitions.CountBy(partition => partition.Primary!).All(held => held.Value <= (data.Partitions.Count + Members.Count - 1) / Members.Count),
         "the store is at full strength");
 
-    public bool HasAllReplicas(DataView data) => data.Partitions.Any() && data.Partitions.All(partition =>
+    public bool HasAllReplicas(DataView data) => data.Partitions.Count > 0 && data.Partitions.All(partition =>
         partition is { State: OriginState.Serving, Move: null } && partition.Replicas.Count(replica => replica is { Counts: true, IsThere: true }) == Members.Count - 1);
 
     internal override async Task<DataView> ShowsAsync(Func<DataView, bool> condition, string expectation)
