@@ -1,6 +1,8 @@
 using ClusterActors.Actors.Hosting;
 using ClusterActors.SignalR;
 using ClusterActors.SignalR.Kestrel;
+using ClusterActors.SignalR.RoomHubs;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
@@ -44,6 +46,7 @@ public static class SignalRBuilderExtensions
         services.AddSingleton<IStartupFilter>(provider => provider.GetRequiredService<KestrelStartup>());
         services.AddHostedService(provider => provider.GetRequiredService<KestrelStartup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, NegotiatePolicy>());
+        services.AddSingleton<IAuthorizationHandler, FallbackExemption>();
         return builder;
     }
 

@@ -37,7 +37,6 @@ public class RoomHub : Hub
     /// </remarks>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.CallInOrder")]
-    [WithoutFallbackPolicy]
     public Task<object?> CallRoomAsync(
         [FromServices] IServiceProvider services,
         string? type,
@@ -51,7 +50,6 @@ public class RoomHub : Hub
     /// <summary>Serves the same call without an upload, which costs less. A page has at most one of these in flight.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.CallAlone")]
-    [WithoutFallbackPolicy]
     public Task<object?> CallRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key, bool follows)
     {
@@ -62,7 +60,6 @@ public class RoomHub : Hub
     /// <summary>Serves a call of the .NET client, or of a page of version 0.16. SignalR runs these one at a time.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Call")]
-    [WithoutFallbackPolicy]
     public async Task<object?> CallRoomAsync([FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key)
     {
         var offered = RoomOf(type);
@@ -83,7 +80,6 @@ public class RoomHub : Hub
     /// <summary>Serves a watch of the .NET client, or of a page of version 0.16.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Watch")]
-    [WithoutFallbackPolicy]
     public Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
         WatchRoomAsync(services, type, id, withVersions: false, cancellation);
@@ -91,7 +87,6 @@ public class RoomHub : Hub
     /// <summary>Serves the function <c>watch</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.WatchVersions")]
-    [WithoutFallbackPolicy]
     public async Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, bool withVersions, CancellationToken cancellation)
     {
@@ -109,7 +104,6 @@ public class RoomHub : Hub
     /// <summary>Serves the function <c>follow</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Follow")]
-    [WithoutFallbackPolicy]
     public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> FollowRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation)
     {
@@ -124,7 +118,6 @@ public class RoomHub : Hub
     /// <summary>Serves the function <c>older</c> of a page. It is a stream, so that it does not hold up the page's calls.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Older")]
-    [WithoutFallbackPolicy]
     public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ReadOlderEntriesOfRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, long? before, int limit, CancellationToken cancellation)
     {
@@ -140,7 +133,6 @@ public class RoomHub : Hub
     /// <summary>Serves the function <c>presence</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Presence")]
-    [WithoutFallbackPolicy]
     public async Task<IAsyncEnumerable<JsonElement>> WatchPresenceInRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation)
     {
@@ -155,7 +147,6 @@ public class RoomHub : Hub
     /// <summary>Continues a call after the hub's filters. Clients cannot invoke it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName(nameof(CallRoomAsync))]
-    [WithoutFallbackPolicy]
     public Task<object?> ContinueCallOfRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key) =>
         VariantArguments is [_, _, _, _, _, _, bool follows, ..]
@@ -165,7 +156,6 @@ public class RoomHub : Hub
     /// <summary>Continues a watch after the hub's filters. Clients cannot invoke it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName(nameof(WatchRoomAsync))]
-    [WithoutFallbackPolicy]
     public Task<IAsyncEnumerable<RoomChange>> ContinueWatchOfRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
         WatchRoomAsync(services, type, id, withVersions: VariantArguments is [.., true, _], cancellation);
@@ -173,7 +163,6 @@ public class RoomHub : Hub
     /// <summary>Continues a read of a history after the hub's filters. Clients cannot invoke it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName(nameof(FollowRoomAsync))]
-    [WithoutFallbackPolicy]
     public Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ContinueFollowOfRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation) =>
         VariantArguments is not [.., var before, int limit, _] ? FollowRoomAsync(services, type, id, after, cancellation)

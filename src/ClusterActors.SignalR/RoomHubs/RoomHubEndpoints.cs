@@ -26,7 +26,7 @@ public static class RoomHubEndpoints
     /// <param name="configureOptions">
     /// Sets the options of the connections, as for <c>MapHub</c>. <see cref="HttpConnectionDispatcherOptions.CloseOnAuthenticationExpiration"/> is on.
     /// </param>
-    /// <exception cref="InvalidOperationException">An offer is invalid, or <c>AddSignalR().AddClusterActors()</c> has not been called.</exception>
+    /// <exception cref="InvalidOperationException">An offer or an option is invalid, or <c>AddSignalR().AddClusterActors()</c> has not been called.</exception>
     public static HubEndpointConventionBuilder MapRoomHub(
         this IEndpointRouteBuilder endpoints,
         [StringSyntax("Route")] string pattern,
@@ -58,6 +58,12 @@ public static class RoomHubEndpoints
         {
             options.CloseOnAuthenticationExpiration = true;
             configureOptions?.Invoke(options);
+            if (options.EnableAuthenticationRefresh)
+            {
+                throw new InvalidOperationException(
+                    $"The room hub at {pattern} enables authentication refresh, but an open watch would keep the policies and the tenant of the "
+                    + "earlier login. Remove EnableAuthenticationRefresh. A page reconnects when its login expires.");
+            }
         });
         hub.Finally(endpoint => HubPolicies.Apply(endpoint, offers, services));
         return hub.WithMetadata(offers);

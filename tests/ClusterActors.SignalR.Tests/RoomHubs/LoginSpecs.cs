@@ -20,6 +20,25 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
 {
     private sealed class OwnProvider(IOptions<AuthorizationOptions> options) : DefaultAuthorizationPolicyProvider(options);
 
+    private sealed class RefusesAll : IAuthorizationHandler
+    {
+        public Task HandleAsync(AuthorizationHandlerContext context)
+        {
+            context.Fail();
+            return Task.CompletedTask;
+        }
+    }
+
+    private sealed class BossFilter : IHubFilter
+    {
+        public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
+        {
+            var policy = await call.ServiceProvider.GetRequiredService<IAuthorizationPolicyProvider>().GetFallbackPolicyAsync();
+            var result = await call.ServiceProvider.GetRequiredService<IAuthorizationService>().AuthorizeAsync(call.Context.User!, call, policy!);
+            return result.Succeeded ? await next(call) : throw new HubException("Only the boss.");
+        }
+    }
+
     private const string Hello = """{"text":"hello"}""";
     private const string Unnamed = "agent=max&claim=sub";
 
@@ -48,6 +67,47 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
 
         Assert.All([view, entry], item => Assert.Contains("hello", item.GetRawText(), StringComparison.Ordinal));
         Assert.Contains("unauthorized", (await Assert.ThrowsAsync<HubException>(() => guest.InvokeAsync("Secret"))).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_call_without_a_policy_asks_no_authorization_handler()
+    {
+        await using var site = new RoomHubSite(
+            builder => builder.Services.AddRoom<Office.NoteRoom>().AddSingleton<IAuthorizationHandler, RefusesAll>(), MapForGuests);
+        await site.InitializeAsync();
+        await using var ann = await site.ConnectAsync("ann");
+
+        Assert.Equal("ann", (await CallAsync(ann, "note", "a", "Write", Hello)).GetString());
+    }
+
+    [Fact]
+    public async Task A_hub_filter_that_checks_the_fallback_policy_still_refuses()
+    {
+        await using var site = new RoomHubSite(
+            builder =>
+            {
+                Office.AddServices(builder);
+                builder.Services.Configure<HubOptions>(hubs => hubs.AddFilter(new BossFilter()));
+            },
+            MapForGuests);
+        await site.InitializeAsync();
+        await using var ann = await site.ConnectAsync("ann");
+
+        var refusal = await Assert.ThrowsAsync<CommandException>(() => CallAsync(ann, "note", "a", "Write", Hello));
+
+        Assert.Contains("Only the boss.", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_room_hub_with_authentication_refresh_fails_the_start()
+    {
+        await using var site = new RoomHubSite(
+            Office.AddServices,
+            app => app.MapRoomHub("/rooms", offer => Office.Notes(offer).View(), configureOptions: options => options.EnableAuthenticationRefresh = true));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(site.InitializeAsync);
+
+        Assert.Contains("Remove EnableAuthenticationRefresh", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -180,6 +240,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
         Assert.Contains("IUserIdProvider", failure.Message, StringComparison.Ordinal);
         Assert.Null(users.GetUserIdentifier(new(new ClaimsIdentity())));
     }
+
+    private static void MapForGuests(WebApplication app) => app.MapRoomHub("/rooms", offer => Office.Notes(offer).Call<Office.Write>()).AllowAnonymous();
 
     private static void MapForBothLogins(WebApplication app) =>
         app.MapRoomHub("/rooms", offer => Office.Notes(offer).Call<Office.Write>(policy: "agent-login")).RequireAuthorization();
