@@ -75,8 +75,7 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
         if (!parts.Add(contract.Type))
             return;
         var members = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null }).Select(property => property.PropertyType);
-        var derived = (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(type => type.DerivedType);
-        foreach (var part in members.Concat(derived).Append(contract.KeyType).Append(contract.ElementType).OfType<Type>())
+        foreach (var part in members.Concat(JsonParts.VariantsOf(contract)).Append(contract.KeyType).Append(contract.ElementType).OfType<Type>())
             AddParts(JsonParts.ContractOf(part, contract), parts);
     }
 

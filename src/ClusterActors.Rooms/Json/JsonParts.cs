@@ -25,12 +25,14 @@ internal static class JsonParts
         (JsonObject entries, JsonTypeInfoKind.Dictionary) =>
             entries.Select(entry => new JsonPart(entry.Key, entry.Value, ContractOf(contract.ElementType!, contract))),
         (JsonObject members, JsonTypeInfoKind.Object) => MembersOf(members, contract),
+        (_, JsonTypeInfoKind.Union) when CaseOf(json, contract) is { } chosen => Of(json, chosen),
         _ => [],
     };
 
     /// <summary>Lists the objects in a value at any depth, the outer ones first, each with its declared contract.</summary>
     public static IEnumerable<(JsonObject Json, JsonTypeInfo Contract)> ObjectsIn(JsonNode? json, JsonTypeInfo contract)
     {
+        contract = CaseOf(json, contract) ?? contract;
         var inner = Of(json, contract).SelectMany(part => part.Contract is null ? [] : ObjectsIn(part.Value, part.Contract));
         return json is JsonObject members && contract.Kind == JsonTypeInfoKind.Object ? inner.Prepend((members, contract)) : inner;
     }
@@ -66,6 +68,17 @@ internal static class JsonParts
         && derived.DerivedTypes.FirstOrDefault(type => type.TypeDiscriminator?.ToString() == name).DerivedType is { } type
             ? ContractOf(type, contract)
             : contract;
+
+    /// <summary>Returns the contract of the case that an object or an array has, if it is the value of a union; otherwise <see langword="null"/>.</summary>
+    public static JsonTypeInfo? CaseOf(JsonNode? json, JsonTypeInfo contract) =>
+        contract.Kind == JsonTypeInfoKind.Union && json is JsonObject or JsonArray
+        && json.Deserialize(contract) is { } union && contract.UnionDeconstructor!(union).CaseType is { } type
+            ? ContractOf(type, contract)
+            : null;
+
+    /// <summary>Lists the other types that a value can have: its derived types, or the cases of a union.</summary>
+    public static IEnumerable<Type> VariantsOf(JsonTypeInfo contract) =>
+        (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(type => type.DerivedType).Concat(contract.UnionCases.Select(each => each.CaseType));
 
     /// <summary>Returns the contract of a part. A nullable struct and an option of F# have the JSON of their value.</summary>
     public static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) => Nullable.GetUnderlyingType(type) is not null || IsOption(type)

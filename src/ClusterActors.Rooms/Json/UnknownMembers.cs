@@ -27,7 +27,12 @@ internal static class UnknownMembers
 
     private static void CarryOver(JsonNode? stored, JsonNode? next, JsonTypeInfo contract, HashSet<JsonNode> kept)
     {
-        if (stored is JsonArray storedItems && next is JsonArray nextItems && contract.Kind == JsonTypeInfoKind.Enumerable)
+        if (JsonParts.CaseOf(stored, contract) is { } chosen)
+        {
+            if (JsonParts.CaseOf(next, contract) == chosen)
+                CarryOver(stored, next, chosen, kept);
+        }
+        else if (stored is JsonArray storedItems && next is JsonArray nextItems && contract.Kind == JsonTypeInfoKind.Enumerable)
         {
             kept.Add(stored);
             if (Find(stored, contract).Any())

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Numerics;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
@@ -56,7 +57,7 @@ internal sealed class ValueHash
             && (IsOwn(contract.Converter.GetType())
                 || Leads(contract.KeyType)
                 || Leads(contract.ElementType)
-                || contract.PolymorphismOptions?.DerivedTypes.Any(derived => Leads(derived.DerivedType)) == true
+                || JsonParts.VariantsOf(contract).Any(Leads)
                 || contract.Properties.Any(property => property.Get is not null && (IsComputed(property) || Leads(property.PropertyType))));
 
         bool Leads(Type? part) => part is not null && RunsOwnCode(contract.Options.GetTypeInfo(part), seen);
@@ -82,6 +83,21 @@ internal sealed class ValueHash
             fields.AddRange(owner.GetFields(RoomContracts.Declared));
         return [.. fields];
     });
+
+    private static IEnumerable<(string Name, object? Value)> ValuesOf(object value)
+    {
+        if (value is not BigInteger number)
+            return FieldsOf(value.GetType()).Select(field => (field.Name, field.GetValue(value)));
+
+        // Stored hashes have the fields of .NET 10. Those of .NET 11 depend on the processor.
+        var magnitude = BigInteger.Abs(number);
+        if (magnitude <= int.MaxValue)
+            return [("_sign", (int)number)];
+        var words = new uint[(magnitude.GetBitLength() + 31) / 32];
+        var bytes = magnitude.ToByteArray(isUnsigned: true);
+        Buffer.BlockCopy(bytes, 0, words, 0, bytes.Length);
+        return [("_sign", number.Sign), ("_bits", words)];
+    }
 
     private static bool IsCollection(Type type) => RoomContracts.IsFramework(type) && type.IsAssignableTo(typeof(IEnumerable));
 
@@ -122,7 +138,7 @@ internal sealed class ValueHash
         writer.Write(_path.Count == 0 || RoomContracts.IsFramework(type) ? "" : type.Name);
         if (!_path.Add(value))
             return;
-        WriteUnordered(writer, [.. from field in FieldsOf(type) let part = field.GetValue(value) where part is not null select HashOf(part, field.Name)]);
+        WriteUnordered(writer, [.. from field in ValuesOf(value) where field.Value is not null select HashOf(field.Value, field.Name)]);
         var items = HasItems(type) ? ((IEnumerable)value).Cast<object?>() : [];
         if (value is IDictionary || RoomContracts.ComparerOf(type) is not null)
         {

@@ -211,7 +211,7 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         numbers ??= contract?.NumberHandling;
         var printed = contract?.Kind switch
         {
-            null => Unknown,
+            null or JsonTypeInfoKind.Union => Unknown,
             JsonTypeInfoKind.None => PrintOrName(type, direction, numbers ?? direction.Options.NumberHandling),
 
             // A reference can replace any object or collection. A collection that contains itself has no end.

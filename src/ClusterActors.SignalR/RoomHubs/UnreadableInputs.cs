@@ -58,6 +58,7 @@ internal sealed class UnreadableInputs
                 // An option of F# has the kind of its value.
                 JsonTypeInfoKind.Object when contract.ElementType is { } value => Find(value),
                 JsonTypeInfoKind.Object => FindInObject(contract),
+                JsonTypeInfoKind.Union => new("", $"{type.Name} is a union, whose cases would not be checked. Use a base class with derived records."),
                 _ => Probe(contract, contract.KeyType is null ? "[]" : """{"0":""") ?? Find(contract.ElementType!)?.Under("[*]"),
             };
         }

@@ -68,6 +68,10 @@ public class StoredEnumSpecs
 
     private sealed record Team(Role Role, Rights? Rights = null, ImmutableDictionary<Role, Role>? Deputies = null, ImmutableList<Seat>? Seats = null);
 
+    private union Guest(Role, bool);
+
+    private sealed record Door(Guest Guest);
+
     private sealed record Shirt(Role Role, Size Size);
 
     private sealed record Map(Role Role, ImmutableList<Tile> Tiles);
@@ -123,6 +127,24 @@ public class StoredEnumSpecs
         public void Handle(Touch call) => Save(State);
 
         protected override Paper Initial() => new(Rights.Read, new Author());
+    }
+
+    [Room("door")]
+    private sealed class DoorRoom : Room<Door>
+    {
+        public void Handle(Touch call) => Save(new Door(Role.Editor));
+
+        protected override Door Initial() => new(false);
+    }
+
+    [Fact]
+    public async Task An_enum_in_a_union_is_stored_by_name()
+    {
+        await using var room = TestRoom.Start<DoorRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"guest":"Editor"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]

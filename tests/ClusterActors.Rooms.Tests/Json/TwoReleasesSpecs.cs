@@ -19,6 +19,8 @@ public class TwoReleasesSpecs
 
     private sealed record Line(string Text);
 
+    private union Side(Player, ImmutableList<Player>, string);
+
     private sealed record Game(
         int Round = 0,
         Player? Leader = null,
@@ -26,7 +28,9 @@ public class TwoReleasesSpecs
         ImmutableList<Guest>? Guests = null,
         ImmutableList<Line>? Chat = null,
         ImmutableDictionary<string, Line>? Seats = null,
-        [property: JsonIgnore] int Retired = 0)
+        [property: JsonIgnore] int Retired = 0,
+        ImmutableList<Side>? Sides = null,
+        Side? Winner = null)
     {
         public int NextRound => Round + 1;
     }
@@ -75,6 +79,12 @@ public class TwoReleasesSpecs
         {"round":0,"players":[{"id":4,"score":0},{"id":3,"score":9,"coins":30},{"id":1,"score":0,"coins":10}],
          "guests":[{"name":"cy","score":0},{"name":"ann","score":1,"vip":true}],"chat":[{"text":"edited","at":1},{"text":"b","at":2}],"nextRound":1}
         """);
+
+    [Fact]
+    public async Task The_cases_of_a_union_keep_their_unknown_members() => await ChangesAsync(
+        """{"sides":[{"id":1,"coins":1},"house",[{"id":2,"coins":2}]],"winner":{"id":3,"coins":3}}""",
+        game => game with { Sides = game.Sides!.SetItem(0, new Player(1, 5)), Winner = new Player(3, 7) },
+        """{"round":0,"sides":[{"id":1,"score":5,"coins":1},"house",[{"id":2,"score":0,"coins":2}]],"winner":{"id":3,"score":7,"coins":3},"nextRound":1}""");
 
     [Fact]
     public async Task An_object_with_another_id_does_not_inherit_unknown_members() => await ChangesAsync(
