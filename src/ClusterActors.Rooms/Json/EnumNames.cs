@@ -50,7 +50,7 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     {
         HashSet<Type> parts = [];
         AddParts(contract, parts);
-        if (parts.Any(part => MayChooseClassByEnum(contract.Options.GetTypeInfo(part))))
+        if (parts.Select(contract.Options.GetTypeInfo).Any(part => MayChooseClassByEnum(part) || HasEnumCase(part)))
             return false;
         var enums = parts.Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
         return enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
@@ -66,6 +66,9 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     private static bool MayChooseClassByEnum(JsonTypeInfo contract) => contract.Kind == JsonTypeInfoKind.None
         ? IsBaseWithEnum(contract.Type)
         : contract.Properties.Any(property => property.CustomConverter is not null && IsBaseWithEnum(property.PropertyType));
+
+    // A union tells its cases apart by their kind of JSON value, which a converter would change.
+    private static bool HasEnumCase(JsonTypeInfo contract) => contract.UnionCases.Any(each => JsonParts.ContractOf(each.CaseType, contract).Type.IsEnum);
 
     private static bool IsBaseWithEnum(Type type) =>
         type.IsAbstract && !RoomContracts.IsFramework(type) && type.GetProperties().Any(property => property.PropertyType.IsEnum);

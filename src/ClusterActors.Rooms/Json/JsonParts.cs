@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -70,11 +71,27 @@ internal static class JsonParts
             : contract;
 
     /// <summary>Returns the contract of the case that an object or an array has, if it is the value of a union; otherwise <see langword="null"/>.</summary>
-    public static JsonTypeInfo? CaseOf(JsonNode? json, JsonTypeInfo contract) =>
-        contract.Kind == JsonTypeInfoKind.Union && json is JsonObject or JsonArray
-        && json.Deserialize(contract) is { } union && contract.UnionDeconstructor!(union).CaseType is { } type
-            ? ContractOf(type, contract)
-            : null;
+    /// <remarks>The JSON can be of another dialect, so this reads it only if the union has a classifier.</remarks>
+    public static JsonTypeInfo? CaseOf(JsonNode? json, JsonTypeInfo contract)
+    {
+        if (contract.Kind != JsonTypeInfoKind.Union || json is not (JsonObject or JsonArray))
+            return null;
+        if (contract.TypeClassifier is null)
+        {
+            return VariantsOf(contract).Select(type => ContractOf(type, contract)).FirstOrDefault(each =>
+                json is JsonArray ? each.Kind == JsonTypeInfoKind.Enumerable : each.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary);
+        }
+
+        try
+        {
+            return json.Deserialize(contract) is { } union && contract.UnionDeconstructor!(union).CaseType is { } type ? ContractOf(type, contract) : null;
+        }
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+        {
+            // A classifier or a constructor can throw anything. Reading the whole value reports that.
+            return null;
+        }
+    }
 
     /// <summary>Lists the other types that a value can have: its derived types, or the cases of a union.</summary>
     public static IEnumerable<Type> VariantsOf(JsonTypeInfo contract) =>

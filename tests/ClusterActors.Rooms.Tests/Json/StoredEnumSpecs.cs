@@ -68,9 +68,13 @@ public class StoredEnumSpecs
 
     private sealed record Team(Role Role, Rights? Rights = null, ImmutableDictionary<Role, Role>? Deputies = null, ImmutableList<Seat>? Seats = null);
 
-    private union Guest(Role, bool);
+    private union Guest(Seat, bool);
+
+    private union Pass(Role, string);
 
     private sealed record Door(Guest Guest);
+
+    private sealed record Gate(Rights Rights, Pass First, Pass Second);
 
     private sealed record Shirt(Role Role, Size Size);
 
@@ -132,19 +136,37 @@ public class StoredEnumSpecs
     [Room("door")]
     private sealed class DoorRoom : Room<Door>
     {
-        public void Handle(Touch call) => Save(new Door(Role.Editor));
+        public void Handle(Touch call) => Save(new Door(new Seat(Role.Editor, 1)));
 
         protected override Door Initial() => new(false);
     }
 
+    [Room("gate")]
+    private sealed class GateRoom : Room<Gate>
+    {
+        public void Handle(Touch call) => Save(State);
+
+        protected override Gate Initial() => new(Rights.Read, Role.Editor, "ann");
+    }
+
     [Fact]
-    public async Task An_enum_in_a_union_is_stored_by_name()
+    public async Task Numbers_stay_if_an_enum_is_a_case_of_a_union()
+    {
+        await using var room = TestRoom.Start<GateRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"rights":1,"first":1,"second":"ann"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+    }
+
+    [Fact]
+    public async Task An_enum_in_a_case_of_a_union_is_stored_by_name()
     {
         await using var room = TestRoom.Start<DoorRoom>();
 
         await room.CallAsync(new Touch());
 
-        Assert.Equal("""{"guest":"Editor"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+        Assert.Equal("""{"guest":{"id":"Editor","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]

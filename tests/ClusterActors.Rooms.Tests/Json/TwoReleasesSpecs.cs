@@ -19,7 +19,14 @@ public class TwoReleasesSpecs
 
     private sealed record Line(string Text);
 
+    private sealed record Referee
+    {
+        public required string DisplayName { get; init; }
+    }
+
     private union Side(Player, ImmutableList<Player>, string);
+
+    private union Judge(Referee, string);
 
     private sealed record Game(
         int Round = 0,
@@ -30,7 +37,8 @@ public class TwoReleasesSpecs
         ImmutableDictionary<string, Line>? Seats = null,
         [property: JsonIgnore] int Retired = 0,
         ImmutableList<Side>? Sides = null,
-        Side? Winner = null)
+        Side? Winner = null,
+        Judge? Judge = null)
     {
         public int NextRound => Round + 1;
     }
@@ -85,6 +93,12 @@ public class TwoReleasesSpecs
         """{"sides":[{"id":1,"coins":1},"house",[{"id":2,"coins":2}]],"winner":{"id":3,"coins":3}}""",
         game => game with { Sides = game.Sides!.SetItem(0, new Player(1, 5)), Winner = new Player(3, 7) },
         """{"round":0,"sides":[{"id":1,"score":5,"coins":1},"house",[{"id":2,"score":0,"coins":2}]],"winner":{"id":3,"score":7,"coins":3},"nextRound":1}""");
+
+    [Fact]
+    public async Task A_union_with_a_required_member_loads_beside_an_unknown_member() => await ChangesAsync(
+        """{"judge":{"displayName":"ann"},"title":"final"}""",
+        game => game with { Round = 1 },
+        """{"round":1,"judge":{"displayName":"ann"},"nextRound":2,"title":"final"}""");
 
     [Fact]
     public async Task An_object_with_another_id_does_not_inherit_unknown_members() => await ChangesAsync(
