@@ -89,8 +89,9 @@ public sealed class SourceSpecs : IDisposable
 
         // These are the commands of docs/develop/packages.md.
         await DotnetAsync("new", "sln", "-n", "Shop");
+        await DotnetAsync("sln", "add", "Shop");
         await DotnetAsync("add", "Shop", "reference", Path.Combine(source, "src", project));
-        await DotnetAsync("sln", "add", "Shop", Path.Combine(source, "src", project));
+        await DotnetAsync("sln", "add", "--in-root", Path.Combine(source, "src", project));
         await DotnetAsync(["build", "-warnaserror", Tools.WithCompilerServer, .. options]);
 
         Assert.True(File.Exists(Path.Combine(_folder.Path, $"My Shop/Shop/bin/Debug/net11.0/{project}.dll")));
