@@ -46,7 +46,7 @@ void StageAssemblies()
     var frameworks = new DirectoryInfo(RuntimeEnvironment.GetRuntimeDirectory()).Parent!.Parent!.FullName;
     var aspNetCore = Directory.GetDirectories(Path.Combine(frameworks, "Microsoft.AspNetCore.App"), $"{Environment.Version.Major}.*").First();
     var files = Directory.GetFiles(aspNetCore, "*.dll").ToList();
-    foreach (var project in Directory.GetDirectories("src").Where(folder => Path.GetExtension(folder) is not (".Analyzers" or ".Node")))
+    foreach (var project in Directory.GetDirectories("src", "ClusterActors.*").Where(folder => Path.GetExtension(folder) is not (".Analyzers" or ".Node")))
     {
         var output = $"{project}/bin/Debug/net11.0/{Path.GetFileName(project)}";
         if (!File.Exists($"{output}.dll"))
