@@ -46,13 +46,17 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     /// It then saves them in that way. If one of them has numbers or another spelling, the others must therefore remain numbers. They also do
     /// beside a converter that may choose a class by an enum, because it writes that enum with these options, and reads it by hand.
     /// </remarks>
+    /// <exception cref="ArgumentException">An enum without a converter is a case of a union.</exception>
     public static bool Suit(JsonTypeInfo contract)
     {
         HashSet<Type> parts = [];
         AddParts(contract, parts);
-        if (parts.Select(contract.Options.GetTypeInfo).Any(part => MayChooseClassByEnum(part) || HasEnumCase(part)))
-            return false;
         var enums = parts.Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
+        var contracts = parts.Select(contract.Options.GetTypeInfo).ToList();
+        foreach (var part in contracts)
+            RefuseAsCase(enums[false], part, contract.Type);
+        if (contracts.Any(MayChooseClassByEnum))
+            return false;
         return enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
     }
 
@@ -67,8 +71,16 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
         ? IsBaseWithEnum(contract.Type)
         : contract.Properties.Any(property => property.CustomConverter is not null && IsBaseWithEnum(property.PropertyType));
 
-    // A union tells its cases apart by their kind of JSON value, which a converter would change.
-    private static bool HasEnumCase(JsonTypeInfo contract) => contract.UnionCases.Any(each => JsonParts.ContractOf(each.CaseType, contract).Type.IsEnum);
+    // A union tells its cases apart by their kind of JSON value, so a name could be taken for another case. A number could change its meaning.
+    private static void RefuseAsCase(IEnumerable<Type> enums, JsonTypeInfo union, Type stored)
+    {
+        if (union.UnionCases.Select(each => JsonParts.ContractOf(each.CaseType, union).Type).FirstOrDefault(enums.Contains) is { } type)
+        {
+            throw new ArgumentException(
+                $"{stored.Name} cannot be stored, because its union {union.Type.Name} has the enum {type.Name} as a case, which would be a number. "
+                + $"Wrap that case in a record. If no other case is a string, you can put JsonStringEnumConverter<{type.Name}> on the enum instead.");
+        }
+    }
 
     private static bool IsBaseWithEnum(Type type) =>
         type.IsAbstract && !RoomContracts.IsFramework(type) && type.GetProperties().Any(property => property.PropertyType.IsEnum);

@@ -40,6 +40,13 @@ public class StoredEnumSpecs
         Grass,
     }
 
+    [JsonConverter(typeof(JsonStringEnumConverter<Badge>))]
+    private enum Badge
+    {
+        Staff,
+        Press,
+    }
+
     private sealed class Letters : JsonConverter<Size>
     {
         public override Size Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
@@ -72,7 +79,11 @@ public class StoredEnumSpecs
 
     private union Pass(Role, string);
 
+    private union Ticket(Badge, Seat);
+
     private sealed record Door(Guest Guest);
+
+    private sealed record Desk(Rights Rights, Ticket First, Ticket Second);
 
     private sealed record Gate(Rights Rights, Pass First, Pass Second);
 
@@ -83,6 +94,8 @@ public class StoredEnumSpecs
     private sealed record Invite(Role Role) : IRoomCall<Role>;
 
     private sealed record Touch : IRoomCall;
+
+    private sealed record Enter(Role Role) : IRoomCall;
 
     private sealed class InviteJob(ConcurrentQueue<Role> invited) : IRoomJob<Invite>
     {
@@ -149,14 +162,43 @@ public class StoredEnumSpecs
         protected override Gate Initial() => new(Rights.Read, Role.Editor, "ann");
     }
 
-    [Fact]
-    public async Task Numbers_stay_if_an_enum_is_a_case_of_a_union()
+    [Room("desk")]
+    private sealed class DeskRoom : Room<Desk>
     {
-        await using var room = TestRoom.Start<GateRoom>();
+        public void Handle(Touch call) => Save(State);
+
+        public void Handle(Enter call) => History.Append(new Gate(Rights.Read, call.Role, "ann"));
+
+        protected override Desk Initial() => new(Rights.Read, Badge.Press, new Seat(Role.Editor, 1));
+    }
+
+    [Fact]
+    public void A_state_with_a_union_that_has_a_plain_enum_as_a_case_is_refused_at_the_start()
+    {
+        var failure = Assert.Throws<ArgumentException>(() => TestRoom.Start<GateRoom>());
+
+        Assert.StartsWith("Gate cannot be stored, because its union Pass has the enum Role as a case", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_entry_with_a_union_that_has_a_plain_enum_as_a_case_fails_its_call()
+    {
+        await using var room = TestRoom.Start<DeskRoom>();
+
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => room.CallAsync(new Enter(Role.Editor)));
+
+        Assert.Contains("its union Pass has the enum Role as a case", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task All_enums_are_stored_by_name_if_the_case_of_a_union_declares_names()
+    {
+        await using var room = TestRoom.Start<DeskRoom>();
 
         await room.CallAsync(new Touch());
 
-        Assert.Equal("""{"rights":1,"first":1,"second":"ann"}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+        Assert.Equal(
+            """{"rights":"Read","first":"Press","second":{"id":"Editor","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
