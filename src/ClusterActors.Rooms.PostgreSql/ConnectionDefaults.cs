@@ -8,7 +8,7 @@ internal static class ConnectionDefaults
     /// <summary>It quotes nothing, because any part of a malformed string may belong to the password.</summary>
     public const string InvalidConnectionString =
         "The PostgreSQL connection string has no Host, an unknown keyword or an invalid value. "
-        + "Use the form Host=db;Database=shop;Username=shop;Password=secret.";
+        + "Use the form Host=db;Database=shop;Username=shop;Password=secret, without Multiplexing, which Npgsql 11 has removed.";
 
     // Npgsql refuses a longer one.
     private const int MaxTimeoutSeconds = 1024;

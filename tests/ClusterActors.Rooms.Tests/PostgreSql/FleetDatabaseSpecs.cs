@@ -80,6 +80,14 @@ public sealed class FleetDatabaseSpecs(PostgreSqlServer server) : IClassFixture<
     public void An_invalid_connection_string_is_refused_without_quoting_it(string text) =>
         Assert.DoesNotContain("hunter", Assert.Throws<ArgumentException>(() => new ServiceCollection().AddClusterActorsPostgreSql(text)).ToString(), StringComparison.Ordinal);
 
+    [Fact]
+    public void The_refusal_of_Multiplexing_names_that_keyword()
+    {
+        var failure = Assert.Throws<ArgumentException>(() => new ServiceCollection().AddClusterActorsPostgreSql("Host=db;Multiplexing=true"));
+
+        Assert.Contains("without Multiplexing", failure.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("alone")]
     [InlineData("before")]
