@@ -9,7 +9,7 @@ namespace ClusterActors.RoomSimulation.Tests;
 /// <summary>The command line of the simulation. It exits with 1 if a seed has failed, or a search has missed a rare path.</summary>
 internal static class Program
 {
-    /// <summary>The number of seeds that <c>dotnet test</c> runs. A search of that many must reach every rare path.</summary>
+    /// <summary>The number of seeds that CI runs. A search of that many must reach every rare path.</summary>
     public const int DefaultSeeds = 180;
 
     public const string UntilFailure = "--until-failure";

@@ -6,15 +6,16 @@ namespace ClusterActors.RoomSimulation.Tests;
 
 public class RoomSimulationSpecs
 {
+    private const int FirstSeeds = 20;
     private const int AllSeeds = 100_000;
 
     [Fact]
-    public async Task Rooms_keep_their_guarantees_through_random_faults()
-    {
-        var (exitCode, output) = await RunAsync($"1-{Program.DefaultSeeds}", Program.UntilFailure);
+    public Task Rooms_keep_their_guarantees_for_the_first_seeds() => AssertPassAsync(FirstSeeds);
 
-        Assert.True(exitCode == 0 && output.Contains($"{Program.DefaultSeeds} seeds, 0 failed", StringComparison.Ordinal), output);
-    }
+    [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
+    public Task Rooms_keep_their_guarantees_through_random_faults() => AssertPassAsync(Program.DefaultSeeds);
 
     [Fact]
     [Trait("Category", "Slow")]
@@ -54,6 +55,13 @@ public class RoomSimulationSpecs
         var runs = await Task.WhenAll(Enumerable.Range(0, Environment.ProcessorCount).Select(part => RunAsync((part * share) + 1, (part + 1) * share)));
 
         Assert.All(runs, run => Assert.True(run.ExitCode == 0, run.Output));
+    }
+
+    private static async Task AssertPassAsync(int seeds)
+    {
+        var (exitCode, output) = await RunAsync($"1-{seeds}", Program.UntilFailure);
+
+        Assert.True(exitCode == 0 && output.Contains($"{seeds} seeds, 0 failed", StringComparison.Ordinal), output);
     }
 
     private static Task<(int ExitCode, string Output)> RunAsync(int first, int last) => RunAsync(FormattableString.Invariant($"{first}-{last}"));

@@ -17,6 +17,8 @@ namespace ClusterActors.SignalR.Tests;
 public class PushSpecs
 {
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_backend_pushes_to_JSON_and_MessagePack_clients_and_disconnects_a_user_without_reconnect()
     {
         using var files = new TemporaryFiles();

@@ -21,6 +21,8 @@ public sealed class QuizSpecs
     }
 
     [SkippableFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Two_players_meet_in_the_lobby_and_reach_the_leaderboard()
     {
         await using var app = new QuizApp();

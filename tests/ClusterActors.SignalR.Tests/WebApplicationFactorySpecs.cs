@@ -28,6 +28,8 @@ public sealed class WebApplicationFactorySpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Hosts_without_settings_run_in_parallel_with_their_own_data_and_leave_no_files()
     {
         using var project = new TemporaryFiles();

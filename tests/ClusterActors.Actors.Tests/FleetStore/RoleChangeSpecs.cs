@@ -17,6 +17,8 @@ public sealed class RoleChangeSpecs : ActorKit
     private string[] Settings => ["fleetStore.partitions=1", "fleetStore.timeout=2m", $"dataDirectory=\"{_files.Root.Replace('\\', '/')}\""];
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_planned_move_copies_no_entries_and_the_old_primary_continues_as_a_replica()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 2, [.. Settings, "authority.lease=10s"]);

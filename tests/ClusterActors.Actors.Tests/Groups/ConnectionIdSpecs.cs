@@ -176,6 +176,8 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
         Assert.Equal("di", Assert.IsType<ClientRequest>((await One.ConnectAsync("di")).Client.State).Query["user"]);
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Each_drain_cancels_the_token_of_the_host()
     {
         using var console = await FramePeer.OpenAsync(shared.Fleet.Manager.ClusterPort);

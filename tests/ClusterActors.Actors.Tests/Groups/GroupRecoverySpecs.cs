@@ -162,6 +162,8 @@ public sealed class GroupRecoverySpecs
     [RelayTheory]
     [InlineData(0)]
     [InlineData(400)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_member_that_joined_while_its_worker_was_cut_off_learns_of_the_gap(int latencyMs)
     {
         await using var fleet = await RelayedFleet.StartAsync();

@@ -26,6 +26,8 @@ public sealed class SleepingSchedulerSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Timers_from_many_threads_fire_and_none_fires_early()
     {
         Timers.ScheduleOnce(Hour, () => { });

@@ -10,6 +10,8 @@ namespace ClusterActors.Manager.Tests.Registry;
 public class CapacityProperties
 {
     [Property(MaxTest = 400, EndSize = 300)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void No_worker_exceeds_its_limit_and_no_client_is_refused_while_a_slot_is_free(byte[] script)
     {
         var fleet = new NaiveFleet();

@@ -66,6 +66,8 @@ public sealed class CommittedEntriesSpecs : IDisposable
     }
 
     [Property(MaxTest = 30)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Get_and_List_return_committed_entries_whether_or_not_they_are_applied(int seed)
     {
         var random = new Random(seed);

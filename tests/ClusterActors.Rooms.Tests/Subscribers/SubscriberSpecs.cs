@@ -131,6 +131,8 @@ public class SubscriberSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_subscriber_that_is_removed_from_the_group_leaves_the_room_and_can_subscribe_again()
     {
         IServiceProvider? container = null;

@@ -262,6 +262,8 @@ public class ViewSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_difference_from_another_actor_is_never_applied_to_the_view_of_the_first()
     {
         await using var first = new RoomHarness();

@@ -35,11 +35,15 @@ public sealed class HubContractSpecs
 
     [Theory]
     [MemberData(nameof(Registrations))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public Task A_hub_on_Kestrel_behaves_as_on_plain_SignalR(string parts, bool areBeforeOurs) =>
         CompareAsync(Hosting.Kestrel, parts, areBeforeOurs, instances: 1);
 
     [Theory]
     [MemberData(nameof(Registrations))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public Task A_hub_on_the_own_transport_behaves_as_on_plain_SignalR(string parts, bool areBeforeOurs) =>
         CompareAsync(Hosting.OwnTransport, parts, areBeforeOurs, instances: 1);
 

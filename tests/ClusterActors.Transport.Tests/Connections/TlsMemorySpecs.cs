@@ -20,6 +20,8 @@ public sealed class TlsMemorySpecs
     private const int Sessions = 50;
 
     [SkippableFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Idle_sessions_hold_no_record_buffers()
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "Only OpenSSL on Linux releases its buffers.");

@@ -208,6 +208,8 @@ public abstract class HandlerSpecs(string execution)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_client_that_does_not_read_a_flood_of_messages_is_closed_and_reported_as_disconnected()
     {
         var handler = new ScriptedHandler(neverBlocks: true);

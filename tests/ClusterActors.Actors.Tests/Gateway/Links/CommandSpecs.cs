@@ -32,6 +32,8 @@ public sealed class CommandSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_worker_gets_no_commands_until_it_acknowledges_the_leader()
     {
         using var worker = await FramePeer.OpenAsync(Port, host: "127.0.0.1:9999");

@@ -30,6 +30,8 @@ public class RegisterSimulationSpecs(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Bends))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void The_simulation_detects_a_deliberately_broken_rule(RegisterBend bend)
     {
         var noticed = Enumerable.Range(0, 25 * Seeds).Select(seed => (seed, RegisterSimulation.Run(seed, bend).Wrong)).FirstOrDefault(run => run.Wrong is not null);

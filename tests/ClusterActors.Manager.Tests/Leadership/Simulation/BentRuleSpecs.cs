@@ -41,6 +41,8 @@ public class BentRuleSpecs(ITestOutputHelper output)
 
     [Theory]
     [MemberData(nameof(Names))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void The_simulation_detects_a_deliberately_broken_rule(string name)
     {
         var bend = Array.Find(Bends, one => one.Name == name)!;
