@@ -12,9 +12,14 @@ namespace ClusterActors.Rooms.Json;
 internal static class UnknownMembers
 {
     /// <summary>Lists the unknown members at any depth.</summary>
-    public static IEnumerable<(string Path, JsonNode? Value)> Find(JsonNode? json, JsonTypeInfo contract) =>
-        JsonParts.Of(json, contract)
+    /// <remarks>The value of a union is unknown as a whole if its classifier finds no case, as under another naming policy.</remarks>
+    public static IEnumerable<(string Path, JsonNode? Value)> Find(JsonNode? json, JsonTypeInfo contract)
+    {
+        if (contract is { Kind: JsonTypeInfoKind.Union, TypeClassifier: not null } && json is JsonObject or JsonArray)
+            return JsonParts.CaseOf(json, contract) is { } chosen ? Find(json, chosen) : [(json.GetPath(), json)];
+        return JsonParts.Of(json, contract)
             .SelectMany(part => part.Contract is null ? [(part.Value?.GetPath() ?? part.Name, part.Value)] : Find(part.Value, part.Contract));
+    }
 
     /// <summary>Adds the unknown members of a stored value to the value that replaces it.</summary>
     /// <exception cref="RefusedException">It is unclear to which item of a list some of them belong, or their object has moved.</exception>

@@ -28,6 +28,13 @@ public class TwoReleasesSpecs
 
     private union Judge(Referee, string);
 
+    private sealed record Card(string CardNumber);
+
+    private sealed record Transfer(string AccountNumber);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Payment(Card, Transfer);
+
     private sealed record Game(
         int Round = 0,
         Player? Leader = null,
@@ -38,7 +45,8 @@ public class TwoReleasesSpecs
         [property: JsonIgnore] int Retired = 0,
         ImmutableList<Side>? Sides = null,
         Side? Winner = null,
-        Judge? Judge = null)
+        Judge? Judge = null,
+        Payment? Fee = null)
     {
         public int NextRound => Round + 1;
     }
@@ -99,6 +107,12 @@ public class TwoReleasesSpecs
         """{"judge":{"displayName":"ann"},"title":"final"}""",
         game => game with { Round = 1 },
         """{"round":1,"judge":{"displayName":"ann"},"nextRound":2,"title":"final"}""");
+
+    [Fact]
+    public async Task A_union_with_a_classifier_loads_and_keeps_an_unknown_member() => await ChangesAsync(
+        """{"fee":{"cardNumber":"1","expiry":"May"}}""",
+        game => game with { Round = 1 },
+        """{"round":1,"fee":{"cardNumber":"1","expiry":"May"},"nextRound":2}""");
 
     [Fact]
     public async Task An_object_with_another_id_does_not_inherit_unknown_members() => await ChangesAsync(
