@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Primitives;
 
@@ -77,8 +78,9 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
         if (union.UnionCases.Select(each => JsonParts.ContractOf(each.CaseType, union).Type).FirstOrDefault(enums.Contains) is { } type)
         {
             throw new ArgumentException(
-                $"{stored.Name} cannot be stored, because its union {union.Type.Name} has the enum {type.Name} as a case, which would be a number. "
-                + $"Wrap that case in a record. If no other case is a string, you can put JsonStringEnumConverter<{type.Name}> on the enum instead.");
+                $"{TypeNames.Of(stored)} cannot be stored, because its union {TypeNames.Of(union.Type)} has the enum {type.Name} as a case, "
+                + "which would be a number. Wrap that case in a record. "
+                + "If the union then has several records, give it [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))].");
         }
     }
 

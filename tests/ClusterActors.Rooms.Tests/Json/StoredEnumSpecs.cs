@@ -81,6 +81,13 @@ public class StoredEnumSpecs
 
     private union Ticket(Badge, Seat);
 
+    private sealed record Staff(Role Role);
+
+    [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))]
+    private union Occupant(Staff, Seat);
+
+    private sealed record Booth(Occupant First, Occupant Second);
+
     private sealed record Door(Guest Guest);
 
     private sealed record Desk(Rights Rights, Ticket First, Ticket Second);
@@ -172,6 +179,14 @@ public class StoredEnumSpecs
         protected override Desk Initial() => new(Rights.Read, Badge.Press, new Seat(Role.Editor, 1));
     }
 
+    [Room("booth")]
+    private sealed class BoothRoom : Room<Booth>
+    {
+        public void Handle(Touch call) => Save(State);
+
+        protected override Booth Initial() => new(new Staff(Role.Editor), new Seat(Role.Viewer, 1));
+    }
+
     [Fact]
     public void A_state_with_a_union_that_has_a_plain_enum_as_a_case_is_refused_at_the_start()
     {
@@ -188,6 +203,16 @@ public class StoredEnumSpecs
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => room.CallAsync(new Enter(Role.Editor)));
 
         Assert.Contains("its union Pass has the enum Role as a case", failure.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_enum_that_is_wrapped_as_the_refusal_advises_is_stored_by_name()
+    {
+        await using var room = TestRoom.Start<BoothRoom>();
+
+        await room.CallAsync(new Touch());
+
+        Assert.Equal("""{"first":{"role":"Editor"},"second":{"id":"Viewer","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
