@@ -135,6 +135,8 @@ jobs:
           status=0
           for part in Store Replication FleetStore Rooms SignalR; do
             dotnet test "tests/ClusterActors.$part.Tests" --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
+            dotnet test "tests/ClusterActors.$part.Tests" --no-build -s tests/slow.runsettings --filter Category=Gate \
+              --blame-hang-timeout 10m --blame-hang-dump-type none || status=1
           done
           exit "$status"
       - if: failure() || cancelled()
