@@ -82,8 +82,9 @@ internal static class AkkaClusterConfig
         }
         """;
 
-    private static readonly string Leases = $$"""
+    private static readonly string Serializers = $$"""
         akka.actor {
+          serializers.akka-cluster = "{{typeof(GossipLimitingSerializer).FullName}}, ClusterActors.Membership"
           serializers.member-lease = "{{typeof(LeaseSerializer).FullName}}, ClusterActors.Membership"
           serialization-bindings { "{{typeof(ILeaseMessage).FullName}}, ClusterActors.Membership" = member-lease }
         }
@@ -162,7 +163,7 @@ internal static class AkkaClusterConfig
         """;
 
     /// <summary>The settings of every member.</summary>
-    public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Leases}");
+    public static Config Defaults() => ConfigurationFactory.ParseString($"{Fixed}\n{Serializers}");
 
     /// <summary>
     /// Takes Akka's own actors off the thread pool. With users' actors that is not possible, because they call the user's serializers and
