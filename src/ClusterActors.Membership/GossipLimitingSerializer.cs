@@ -9,7 +9,7 @@ namespace ClusterActors.Membership;
 /// <remarks>
 /// A member replies to each gossip that differs from its own. While the CPU is short, the reply is outdated when it arrives, and gets a reply
 /// too. Each tick starts another such exchange, until they delay the heartbeats, which changes the gossip again. Akka.NET does not apply its
-/// <c>gossip-time-to-live</c>, so nothing else ends them. Dropped gossip is not lost, because the ticks repeat it until all members have seen it.
+/// <c>gossip-time-to-live</c>, so nothing else ends them. The ticks repeat dropped gossip until all members have seen it.
 /// </remarks>
 internal sealed class GossipLimitingSerializer : ClusterMessageSerializer
 {

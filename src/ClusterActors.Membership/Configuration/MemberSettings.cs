@@ -4,6 +4,7 @@ using Akka.Configuration;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Core.Hosting;
+using ClusterActors.Membership.Leases;
 
 namespace ClusterActors.Membership.Configuration;
 
@@ -136,6 +137,10 @@ internal sealed class MemberSettings
         var journal = new SettingsJournal();
         var inCode = code is null ? HoconSection.Empty(InFleetActors) : OfCode(code, defaults, above, journal);
         var written = inCode.Under(above).With(OwnedAkkaKeys.Roles.Split('.'), Combine(roles, [.. _sources, inCode]));
+
+        // It wraps the resolver that the defaults name, so users' settings can name that one without a warning.
+        var downing = new HoconScalar($"{typeof(FallbackResolverActor.Provider).FullName}, ClusterActors.Membership", InSection);
+        written = written.With(OwnedAkkaKeys.DowningProvider.Split('.'), downing);
         var merged = AkkaConfigConversion.ToConfig(written).WithFallback(defaults).WithFallback(code ?? Config.Empty);
         AkkaValues.CheckDispatchers(written, merged, journal);
         journal.ThrowIfRefused();

@@ -55,6 +55,8 @@ internal static class OwnedAkkaKeys
 
     public const string Provider = "akka.actor.provider";
 
+    public const string DowningProvider = "akka.cluster.downing-provider-class";
+
     /// <summary>The roles of all sources are combined, so <see cref="MemberSettings"/> looks at each role.</summary>
     public const string Roles = "akka.cluster.roles";
 
@@ -78,7 +80,7 @@ internal static class OwnedAkkaKeys
         new([Roles], "Use other names than node:* and fleet:*", value => Verdict.Applies),
         new(
             [
-                "akka.cluster.downing-provider-class", "akka.cluster.auto-down-unreachable-after", "akka.cluster.split-brain-resolver.active-strategy",
+                DowningProvider, "akka.cluster.auto-down-unreachable-after", "akka.cluster.split-brain-resolver.active-strategy",
                 "akka.cluster.split-brain-resolver.keep-majority",
             ],
             "The node removes lost members, and authority.lease sets how fast",

@@ -14,7 +14,7 @@ namespace ClusterActors.Membership.Leases;
 /// </summary>
 /// <remarks>
 /// It is silent while the cluster has no host of rooms or actors. Akka's split-brain resolver then downs members alone, as it
-/// also does when there is no leader. It has no children and one behavior.
+/// also does when there is no leader (<see cref="FallbackResolverActor"/>). It has no children and one behavior.
 /// </remarks>
 internal sealed class LeaseActor : PartActor
 {

@@ -17,6 +17,8 @@ using Akka.Serialization;
 using Akka.Streams;
 using Akka.Streams.Dsl;
 using ClusterActors.Actors.Tests.Hosting;
+using ClusterActors.Membership;
+using ClusterActors.Membership.Leases;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -294,6 +296,15 @@ public sealed class AkkaContractSpecs(AkkaContractSpecs.Clusters clusters) : ICl
             shutdown.Timeout(CoordinatedShutdown.PhaseClusterLeave).TotalSeconds,
             ClusterShardingSettings.Create(pair.First.System).TuningParameters.HandOffTimeout.TotalSeconds));
     });
+
+    [Fact]
+    public void A_member_with_users_actors_limits_gossip_and_delays_the_split_brain_resolver()
+    {
+        var system = clusters.Fleet.First.System;
+
+        Assert.IsType<GossipLimitingSerializer>(system.Serialization.FindSerializerForType(typeof(ClusterRouterPool)));
+        Assert.IsType<FallbackResolverActor.Provider>(Cluster.Get(system).DowningProvider);
+    }
 
     [Fact]
     public Task A_custom_serializer_carries_its_types() =>

@@ -9,6 +9,7 @@ using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Configuration.Hocon;
 using ClusterActors.Membership;
 using ClusterActors.Membership.Configuration;
+using ClusterActors.Membership.Leases;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -184,6 +185,17 @@ public sealed class AkkaSectionSpecs : IDisposable
         string ValueOf(Config merged) => key.EndsWith("ssl", StringComparison.Ordinal)
             ? merged.GetString($"{Tcp}.transport-class")
             : merged.GetValue(key).ToString();
+    }
+
+    [Fact]
+    public void Naming_the_split_brain_resolver_causes_no_warning_and_keeps_it_behind_the_leader()
+    {
+        const string Line = $"{OwnedAkkaKeys.DowningProvider} = \"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\"";
+
+        Config[] all = [Merge("clusterActors {}", null), Merge(Line, null), Merge("clusterActors {}", Line)];
+
+        Assert.All(all, merged => Assert.Equal(typeof(FallbackResolverActor.Provider), Type.GetType(merged.GetString(OwnedAkkaKeys.DowningProvider))));
+        Assert.Empty(_warnings);
     }
 
     [Fact]
