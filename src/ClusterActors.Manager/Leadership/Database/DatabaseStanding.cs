@@ -46,6 +46,9 @@ internal sealed record DatabaseStanding
 
     private bool IsWorking { get; init; }
 
+    /// <summary>When the first reply after the last stall arrived.</summary>
+    private TimeSpan? ResumedAt { get; init; }
+
     /// <summary>The identity of the database that replies, until this node has accepted it; otherwise null.</summary>
     public string? Candidate => Move?.To;
 
@@ -66,6 +69,9 @@ internal sealed record DatabaseStanding
 
     /// <summary>Whether the database has not worked for longer than one lost connection explains.</summary>
     public bool IsOverdue(TimeSpan lease, TimeSpan now) => !(now - WorkedAt < lease * WriteWithin);
+
+    /// <summary>Whether this node has stalled within the last lease, so that it may not have linked to the leader yet.</summary>
+    public bool IsResuming(TimeSpan lease, TimeSpan now) => HasStalled(lease, now) || now - ResumedAt <= lease;
 
     /// <summary>Whether the silent nodes may be about to report that they are the larger side. That takes them less than two leases.</summary>
     public bool MayBeOutnumbered(TimeSpan lease, TimeSpan now) => now - OutnumberedSince < lease * 1.5;
@@ -108,10 +114,11 @@ internal sealed record DatabaseStanding
         // A node that follows a leader is linked to few others (D11), so their silence means nothing.
         var followsLeader = peers.Any(peer => peer.Status.Address == leader && heard.Contains(peer.Status.Run));
 
-        // A node that has stalled could not have received a status meanwhile.
-        var cutOffSince = IsWorking && now - WorkedAt > lease ? now : CutOff?.Since ?? now;
+        var hasStalled = HasStalled(lease, now);
+        var cutOffSince = hasStalled ? now : CutOff?.Since ?? now;
         return this with
         {
+            ResumedAt = hasStalled ? now : ResumedAt,
             Writers = writers,
             WorkedAt = view.StoreProblem is null ? now : WorkedAt,
             IsWorking = view.StoreProblem is null,
@@ -121,6 +128,9 @@ internal sealed record DatabaseStanding
             CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, cutOffSince),
         };
     }
+
+    // A node that has stalled could not have received a status meanwhile.
+    private bool HasStalled(TimeSpan lease, TimeSpan now) => IsWorking && now - WorkedAt > lease;
 
     private static bool IsOn(string identity, string server) => identity.StartsWith(server, StringComparison.Ordinal);
 

@@ -66,8 +66,9 @@ internal class LeaseElection : ILeaderElection
         var state = step.State.NextSeq();
         var (database, change) = (state.Database!, ChangeOf(state, now));
 
-        // A node that has just started needs a moment to link to the leader.
-        var side = database.Standing.CutOff is not null && now - database.ReachableSince > state.Settings.Lease ? database.Standing.Side : 0;
+        // A node that has just started or stalled needs a moment to link to the leader.
+        var hasHadTime = now - database.ReachableSince > state.Settings.Lease && !database.Standing.IsResuming(state.Settings.Lease, now);
+        var side = database.Standing.CutOff is not null && hasHadTime ? database.Standing.Side : 0;
         var lifetime = state.Settings.Lease * LeasesUntilUnlisted;
         var request = new DatabaseRequest(database.Self with { Side = side }, state.HighestSeen, lifetime, state.Leaving, change)
         {

@@ -167,6 +167,22 @@ public static class LeaseElectionSpecs
     }
 
     [Fact]
+    public static void Nodes_that_resume_after_a_stall_have_a_lease_to_reach_the_leader_before_it_gives_way()
+    {
+        var fleet = new LeaseSimulation(seed: 1, nodes: 3);
+        fleet.Run(Lease * 2);
+        var leader = fleet.Leader!;
+        foreach (var node in fleet.Running.Where(node => node != leader))
+            (node.FrozenUntil, node.Side) = (fleet.Now + (Lease * 3), 1);
+
+        fleet.Run(Lease * 3.7);
+        Assert.Same(leader, fleet.Leader);
+        fleet.Run(Lease * 2);
+
+        Assert.Equal((1, null), (fleet.Leader?.Side, fleet.Violation));
+    }
+
+    [Fact]
     public static void Twenty_idle_nodes_send_about_one_request_a_second_each()
     {
         var fleet = Started(nodes: 20);
