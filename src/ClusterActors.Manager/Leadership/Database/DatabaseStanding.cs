@@ -114,6 +114,10 @@ internal sealed record DatabaseStanding
         // A node that follows a leader is linked to few others (D11), so their silence means nothing.
         var followsLeader = peers.Any(peer => peer.Status.Address == leader && heard.Contains(peer.Status.Run));
 
+        // A silent node that writes again after a stall reports its side a lease later, so the wait for that begins again.
+        var hasReturned = written.Any(row => !heard.Contains(row.Key) && now - Writers.GetValueOrDefault(row.Key, now) > lease * ReportWithin);
+        var outnumberedSince = hasReturned ? now : OutnumberedSince ?? now;
+
         var hasStalled = HasStalled(lease, now);
         var cutOffSince = hasStalled ? now : CutOff?.Since ?? now;
         return this with
@@ -124,7 +128,7 @@ internal sealed record DatabaseStanding
             IsWorking = view.StoreProblem is null,
             Side = peers.Length + 1,
             Silent = silent,
-            OutnumberedSince = !followsLeader && silent > heard.Count + 1 ? OutnumberedSince ?? now : null,
+            OutnumberedSince = !followsLeader && silent > heard.Count + 1 ? outnumberedSince : null,
             CutOff = leader is null || peers.Any(peer => peer.Status.Address == leader) ? null : (leader, cutOffSince),
         };
     }

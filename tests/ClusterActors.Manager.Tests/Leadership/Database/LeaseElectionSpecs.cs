@@ -183,6 +183,26 @@ public static class LeaseElectionSpecs
     }
 
     [Fact]
+    public static void After_a_stall_of_all_nodes_the_leader_waits_anew_for_the_claim_of_a_larger_side()
+    {
+        var fleet = new LeaseSimulation(seed: 1, nodes: 3, maxDrift: 0);
+        fleet.Run(Lease * 2);
+        var leader = fleet.Leader!;
+        foreach (var node in fleet.Running.Where(node => node != leader))
+            (node.FrozenUntil, node.Side) = (fleet.Now + (Lease * 1.6), 1);
+
+        // The leader notices the partition and renews once more, so the others do not take its lease when they resume.
+        fleet.Run(Lease * 0.15);
+        leader.FrozenUntil = fleet.Now + (Lease * 1.5);
+        fleet.Run(Lease * 1.7);
+        Assert.Same(leader, fleet.Leader);
+
+        fleet.Run(Lease * 3, until: () => fleet.Leader != leader || !leader.State.Database!.Standing.MayBeOutnumbered(Lease, leader.Clock(fleet.Now)));
+
+        Assert.NotSame(leader, fleet.Leader);
+    }
+
+    [Fact]
     public static void Twenty_idle_nodes_send_about_one_request_a_second_each()
     {
         var fleet = Started(nodes: 20);
