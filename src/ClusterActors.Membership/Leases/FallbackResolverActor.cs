@@ -22,7 +22,7 @@ internal sealed class FallbackResolverActor(MemberLease lease, SplitBrainResolve
 
         public TimeSpan DownRemovalMargin => _resolver.DownRemovalMargin;
 
-        public Props DowningActorProps => Props.Create<FallbackResolverActor>(MemberLease.Of(system), _resolver).WithDispatcher(SleepingDispatcher.Name);
+        public Props DowningActorProps => FallbackResolverActor.Props(MemberLease.Of(system), _resolver).WithDispatcher(SleepingDispatcher.Name);
     }
 
     private sealed record Tick : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -32,6 +32,9 @@ internal sealed class FallbackResolverActor(MemberLease lease, SplitBrainResolve
     private readonly Cluster _cluster = Cluster.Get(Context.System);
     private IActorRef _running = ActorRefs.Nobody;
     private ResolverDelay _delay;
+
+    public static Props Props(MemberLease lease, SplitBrainResolverProvider resolver) =>
+        Akka.Actor.Props.Create(() => new FallbackResolverActor(lease, resolver));
 
     protected override void PreStart()
     {
