@@ -19,7 +19,7 @@ spec:
             seccompProfile: { type: RuntimeDefault }
           containers:
             - name: export
-              image: registry.example.com/clusteractors:0.17
+              image: registry.example.com/clusteractors:0.18
               command:
                 - sh
                 - -c

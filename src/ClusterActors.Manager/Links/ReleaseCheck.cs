@@ -10,7 +10,7 @@ namespace ClusterActors.Manager.Links;
 /// </remarks>
 internal sealed class ReleaseCheck
 {
-    private static readonly Version Oldest = new(0, 16);
+    private static readonly Version Oldest = new(0, 17);
 
     /// <summary>Stands in for the answer to a cluster query while the peer must neither join this cluster nor form one beside it.</summary>
     public static ClusterAnswer Undecided { get; } = new([], Forming: true);

@@ -7,7 +7,7 @@ internal static class Notices
     public const string NoSet = "0:0000000000000000";
 
     /// <summary>What a server tells of itself on a new link; role 1 is a worker, 2 a manager.</summary>
-    public static string Standing(string address, string node, int role = 1, int workers = 0, string set = NoSet, string release = "0.16.0") =>
+    public static string Standing(string address, string node, int role = 1, int workers = 0, string set = NoSet, string release = "0.17.0") =>
         $"action=69&from={address}&run=run-of-{node}&set={set}&node={node}&role={role}&workers={workers}&release={release}&uptime=1";
 
     /// <summary>A worker's answer to a take: it obeys from now on.</summary>

@@ -5,14 +5,14 @@ namespace ClusterActors.Actors.Tests.Gateway.Links;
 /// <summary>A node beside one whose version is too old (PROTOCOL.md section 4.5), which the test plays.</summary>
 public sealed class OldNodeSpecs
 {
-    private const string Advice = "upgrade all nodes to 0.16 first, or stop the whole fleet to upgrade it";
+    private const string Advice = "upgrade all nodes to 0.17 first, or stop the whole fleet to upgrade it";
 
     public static TheoryData<string, string> Greetings => new()
     {
-        { Notices.Standing("127.0.0.1:9999", "old", release: "0.15.0"), "version 0.15.0" },
+        { Notices.Standing("127.0.0.1:9999", "old", release: "0.16.0"), "version 0.16.0" },
         { Notices.Standing("127.0.0.1:9999", "old", release: "0.9.2-preview"), "version 0.9.2" },
-        { Notices.Standing("127.0.0.1:9999", "old").Split("&release=")[0], "a version before 0.16" },
-        { "action=1&node=old&port=9090&release=0.15.0", "version 0.15.0" },
+        { Notices.Standing("127.0.0.1:9999", "old").Split("&release=")[0], "a version before 0.17" },
+        { "action=1&node=old&port=9090&release=0.16.0", "version 0.16.0" },
     };
 
     [Theory]
@@ -31,7 +31,7 @@ public sealed class OldNodeSpecs
     }
 
     [Theory]
-    [InlineData("0.16.0")]
+    [InlineData("0.17.0")]
     [InlineData("1.0.0-rc.1")]
     [InlineData("unknown")]
     public async Task A_manager_answers_the_status_of_a_node_that_is_not_too_old(string release)
@@ -58,11 +58,11 @@ public sealed class OldNodeSpecs
             await link.SendTextAsync($"action=1000&seq={seq}&cluster=akka.tcp://cluster-actors@127.0.0.1:1&forming=0");
         }
 
-        await link.SendTextAsync(Notices.Standing($"127.0.0.1:{manager.Port}", "old", role: 2, release: "0.15.0"));
+        await link.SendTextAsync(Notices.Standing($"127.0.0.1:{manager.Port}", "old", role: 2, release: "0.16.0"));
 
         Assert.EndsWith(Advice, await ReadCloseReasonAsync(link), StringComparison.Ordinal);
         link.Dispose();
-        await node.HasLoggedAsync("version 0.15.0 cannot run beside");
+        await node.HasLoggedAsync("version 0.16.0 cannot run beside");
         Assert.DoesNotContain(node.Log, line => line.Contains("joining the Akka.Cluster", StringComparison.Ordinal));
     }
 
