@@ -82,7 +82,6 @@ globalThis.ClusterActors = (() => {
     return error;
   }
 
-  // An instance of version 0.16 lacks some methods of the hub of rooms.
   const isUnknownMethod = error => /^Failed to invoke '[^']*' due to an error on the server\. HubException: Method does not exist\.$/.test(error?.message);
 
   function withConnectTimeout(options = {}) {
@@ -173,9 +172,6 @@ globalThis.ClusterActors = (() => {
     // The callback of startWithRetry.
     onError;
 
-    // Whether this connection's instance has version 0.16, which neither orders calls nor sends versions.
-    isOldServer = false;
-
     // Whether this connection's hub takes one call at a time without an upload, which costs it less.
     mayGoAlone = false;
 
@@ -196,7 +192,7 @@ globalThis.ClusterActors = (() => {
       connection.onreconnecting?.(error => {
         if (lastLossAt !== undefined) lossTimes.set(this, lastLossAt);
         lastLossAt = undefined;
-        this.isOldServer = this.mayGoAlone = false;
+        this.mayGoAlone = false;
         this.#setOutage(reconnecting(error));
         if (isClosedByServer(error)) this.#report(error);
       });
@@ -209,7 +205,7 @@ globalThis.ClusterActors = (() => {
 
     closed(error) {
       lossTimes.delete(this);
-      this.isOldServer = this.mayGoAlone = false;
+      this.mayGoAlone = false;
       this.#setOutage(refused(withCode(error ?? new Error("The connection is closed."), "closed")));
       if (error) this.#report(error);
     }
@@ -883,7 +879,7 @@ globalThis.ClusterActors = (() => {
     #sendCalls(order) {
       for (let next; (next = order.next());) {
         const { call, previous } = next;
-        const mayFollow = !this.#monitor.isOldServer && !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
+        const mayFollow = !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
         if (call.login.tag === undefined || (previous && !mayFollow) || (call.isSuspect && this.#isSuspectInFlight)) return;
         order.sent(call);
         call.follows = previous !== undefined;
@@ -895,17 +891,15 @@ globalThis.ClusterActors = (() => {
     #invokeCall(call) {
       const { isSuspect } = call;
       const args = [...call.args, this.#keyOf(call)];
-      call.isOrdered = !this.#monitor.isOldServer;
       call.onSend();
       const isAlone = this.#monitor.mayGoAlone && !this.#isOneAlone;
-      const reply = !call.isOrdered ? this.#connection.invoke("ClusterActors.Call", ...args)
-        : isAlone ? this.#connection.invoke("ClusterActors.CallAlone", ...args, call.follows)
+      const reply = isAlone ? this.#connection.invoke("ClusterActors.CallAlone", ...args, call.follows)
         : this.#connection.invoke("ClusterActors.CallInOrder", ...args, call.follows, emptyUpload);
       const end = result => {
         this.#callsInFlight--;
         if (isSuspect) this.#isSuspectInFlight = false;
         if (isAlone) this.#isOneAlone = false;
-        if (call.isOrdered && result?.mayGoAlone) this.#monitor.mayGoAlone = true;
+        if (result?.mayGoAlone) this.#monitor.mayGoAlone = true;
         this.#monitor.changed();
       };
       this.#callsInFlight++;
@@ -930,10 +924,9 @@ globalThis.ClusterActors = (() => {
         const reply = invoke();
         hasFailedAtOnce = Promise.race([reply, undefined]).then(() => false, () => true);
         const value = await reply;
-        entry.resolve(entry.isOrdered === false ? { value } : value);
+        entry.resolve(value);
         this.#remove(entry);
       } catch (error) {
-        if (entry.isOrdered && isUnknownMethod(error)) return this.#fallBack(entry);
         entry.phase = "delaying";
         entry.lastError = error;
         entry.isSuspect ||= error instanceof Error && isUnreadable(error);
@@ -949,12 +942,6 @@ globalThis.ClusterActors = (() => {
           this.#monitor.changed();
         }, delayAfter(entry.attempts - 1));
       }
-    }
-
-    #fallBack(entry) {
-      if (this.#connection.state === "Connected") this.#monitor.isOldServer = true;
-      entry.doubts--;
-      this.#repeatNow(entry);
     }
 
     #repeatNow(entry) {
@@ -1191,7 +1178,7 @@ globalThis.ClusterActors = (() => {
     #compare({ version, stream, number }, { sentAfter, reply, after }) {
       if (sentAfter === undefined || number <= sentAfter) return lacks;
       if (reply) {
-        // Version 0.16 sends no versions. This guess can be early, but never shows a change twice.
+        // The views of a decorated room have no versions. This guess can be early, but never shows a change twice.
         if (!reply.version || !version || stream > reply.stream) return has;
         if (version.epoch === reply.version.epoch && version.count >= reply.version.count) return has;
         if (version.epoch === reply.version.epoch && reply.version.isExact) return lacks;
@@ -1304,15 +1291,14 @@ globalThis.ClusterActors = (() => {
     }
 
     #newReader() {
-      const monitor = monitorOf(this.#connection);
-      let view, hasVersions;
+      let view;
       return {
         open: () => {
-          [view, hasVersions] = [undefined, !monitor.isOldServer];
+          view = undefined;
           this.#hasPlainViews = false;
           this.#state.opened();
           this.#restartHold();
-          return [hasVersions ? "ClusterActors.WatchVersions" : "ClusterActors.Watch", ...this.#args, ...hasVersions ? [true] : []];
+          return ["ClusterActors.WatchVersions", ...this.#args, true];
         },
         receive: item => {
           // The first view of a stream ends an outage, so a callback gets it even if it is the same number or text as before.
@@ -1325,7 +1311,6 @@ globalThis.ClusterActors = (() => {
           this.#state.received(view, versionOf(item));
           this.#show();
         },
-        recover: error => hasVersions && isUnknownMethod(error) && (monitor.isOldServer = true),
         fail: error => {
           if (this.#stream.condition.status === "refused") this.#state.clear();
 

@@ -237,31 +237,14 @@ test("A call that is too large is given up, and the call to another room goes on
   assert.deepEqual([large.outcome, small.outcome, server.calls().length], [{ code: "outcome-unknown" }, { value: 1 }, 6]);
 });
 
-test("On an instance of version 0.16, calls go one at a time and resolve at their reply, until the next connection", async context => {
-  const [server, views] = [createServer(context), []];
-  const board = roomsOf(server.connection).get("board", "a");
-  context.after(board.watch(view => views.push(view), { onError: assert.fail }));
-  await server.connection.start();
-  const calls = [board.call("Add", {}, add("a")), board.call("Add")];
-  const first = await server.accept();
-  for (const index of [0, 1]) (await server.call(index)).fail(unknownMethod("ClusterActors.CallInOrder"));
-  first.end(unknownMethod(first.target));
-  const [stream, call] = [await server.accept(), await server.call(2)];
-  await idle();
-  assert.deepEqual([stream.target, stream.args, call.target, call.args.length, server.calls().length],
-    ["ClusterActors.Watch", ["board", "a"], "ClusterActors.Call", 5, 3]);
+test("With views that have no versions, a call resolves at its reply, and its optimistic change lasts until the next view", async context => {
+  const { server, board, views, stream } = await begin(context);
   stream.send(snapshot(["a"]));
-  call.reply(1);
-  (await server.call(3)).reply(2);
-  assert.deepEqual([await Promise.all(calls), views], [[1, 2], [["a"]]]);
-
-  const later = board.call("Add", {}, add("b"));
-  (await server.call(4)).reply(3);
-  await later;
-  stream.send(snapshot(["a", "b"]));
-  assert.deepEqual(views.slice(1), [["a", "b"], ["a", "b"]]);
-  server.lose();
-  assert.equal((await server.accept()).target, "ClusterActors.WatchVersions");
+  const call = board.call("Add", {}, add("b"));
+  (await server.call(0)).reply({ epoch: 1, version: 2, value: 3 });
+  assert.equal(await call, 3);
+  stream.send(snapshot(["a", "b", "other"]));
+  assert.deepEqual(views, [[], ["a"], ["a", "b"], ["a", "b", "other"]]);
 });
 
 test("A store shares the stream, survives strict mode, and shows a refusal in place of the view", async context => {
