@@ -32,7 +32,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        parts: ${{ fromJSON(inputs.parts || '["test", "core", "format smoke", "slow pg", "fleets", "packages"]') }}
+        parts: ${{ fromJSON(inputs.parts || '["test", "core", "format scripts smoke", "slow pg", "fleets", "packages"]') }}
     steps:
       - uses: actions/checkout@v4
         with:

@@ -1,12 +1,6 @@
-import type { HistoryEntry, LiveError, LiveStore, RoomHistory, RoomPresence, RoomView, StatusState, ViewState } from "./clusteractors.mjs";
-
-/**
- * Returns the newest view of a room, with the page's optimistic changes. `view` is undefined until the first one has arrived.
- * It is undefined again while the room refuses the user, and `error` is then the refusal. Any other failure leaves the last view.
- */
-export function useView<TView>(room: RoomView<TView>): ViewState<TView>;
-
-export interface HistoryState<TEntry> {
+// Generated from src/ClusterActors.Client/typescript of ClusterActors (Apache-2.0). Do not edit.
+import { HistoryEntry, LiveError, LiveStore, RoomHistory, RoomPresence, RoomView, StatusState, ViewState } from "./clusteractors.mjs";
+interface HistoryState<TEntry> {
   /** The entries, oldest first, with their edits applied. It is empty while the room refuses the user. */
   entries: readonly HistoryEntry<TEntry>[];
   /** False once it is known that no entry comes before these. */
@@ -16,18 +10,25 @@ export interface HistoryState<TEntry> {
   /** Why no new entries arrive. A lost connection is no error. */
   error: LiveError | undefined;
 }
-
+/**
+ * Returns the newest view of a room, with the page's optimistic changes. `view` is undefined until the first one has arrived.
+ * It is undefined again while the room refuses the user, and `error` is then the refusal. Any other failure leaves the last view.
+ */
+export declare function useView<TView>(room: RoomView<TView>): ViewState<TView>;
 /**
  * Returns the newest `last` entries of a room's history, and adds each later one. `last` is from 1 to 1,000, and 50 by default.
  * The entries begin again after a deletion, and if trimming has removed some that the page has missed.
  */
-export function useHistory<TEntry>(room: RoomHistory<TEntry>, options?: { last?: number }): HistoryState<TEntry>;
-
+export declare function useHistory<TEntry>(room: RoomHistory<TEntry>, options?: {
+  last?: number;
+}): HistoryState<TEntry>;
 /**
  * Makes the user present in a room while the component is mounted, and returns the identifiers of all present users.
  * The list is empty at first, and while the room refuses the user. Failures go to the console.
  */
-export function usePresence(room: RoomPresence): readonly string[];
-
+export declare function usePresence(room: RoomPresence): readonly string[];
 /** Returns the status of the connection and of all its streams. Pass the result of `connectRooms` or `roomsOf`. */
-export function useStatus(rooms: { readonly status: LiveStore<StatusState> }): StatusState;
+export declare function useStatus(rooms: {
+  readonly status: LiveStore<StatusState>;
+}): StatusState;
+export type { HistoryState };

@@ -5,9 +5,9 @@ const { readFileSync } = require("node:fs");
 const { test } = require("node:test");
 const { runInNewContext } = require("node:vm");
 
-// The context has no timers and nothing else of live.js.
-const [section] = /\/\/ Pure state\..*\/\/ End of the pure state\./s.exec(readFileSync(process.argv[3], "utf8"));
-const { CallOrder, ViewState } = runInNewContext(`${section}\n({ CallOrder, ViewState })`);
+// The context has no timers and nothing else of live.js, in which a comment names the source of each module.
+const modules = readFileSync(process.argv[3], "utf8").split("// src/").filter(text => /^(call-order|view-state)\.ts/.test(text));
+const { CallOrder, ViewState } = runInNewContext(`${modules.map(text => `// ${text}`).join("")}({ CallOrder, ViewState })`);
 
 const seeds = Number(process.argv[4] ?? 500);
 

@@ -1,0 +1,264 @@
+import { CallOrder, type CallPhase } from "./call-order.ts";
+import { abortError, commandError, describe, outcomeUnknown, unserializable } from "./errors.ts";
+import { type Login, type Logins, loginsOf } from "./logins.ts";
+import { type Monitor, monitorOf } from "./monitor.ts";
+import { perConnection } from "./per-connection.ts";
+import { type Failure, failureOf, isClosing, isUnreadable, withAdvice } from "./sentences.ts";
+import { delayAfter, type Timer } from "./timing.ts";
+import type { HubConnectionLike } from "./types.ts";
+import { CallInvoker, commandKey } from "./wire.ts";
+
+const maxCommandsInFlight = 32, maxCommands = 10000;
+
+// Further places are only for the first call of each room, so that the calls to a lost room cannot take them all. The hub has the same limit.
+const maxCallsInFlight = 64;
+
+// An unexpected exception may come from an instance that is stopping. One that keeps coming is a bug, and must not hold up the others.
+const maxFaults = 4;
+
+export interface PreparedCommand {
+  readonly method: string;
+  readonly args: readonly unknown[];
+  readonly timeout: number;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** A command without an outcome. */
+interface Entry extends PreparedCommand {
+  readonly lane: Lane;
+  readonly number: number;
+  readonly login: Login;
+  /** It is on the clock of the day, which goes on while the device sleeps. */
+  readonly deadline: number;
+  readonly onSend: (() => void) | undefined;
+  readonly resolve: (reply: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  phase: CallPhase;
+  attempts: number;
+  /** The attempts that are in flight, or have ended without a proof that they have changed nothing. */
+  doubts: number;
+  faults: number;
+  /** The key of a command. Each attempt of a call has a new one. */
+  key?: string;
+  /** Whether the last attempt was sent behind another call. */
+  follows?: boolean;
+  /** Whether it was in flight when the server could not read a message. */
+  isSuspect?: boolean;
+  lastError?: unknown;
+  delay?: Timer;
+}
+
+// React Native has no global crypto.
+const randomWord = (): number => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
+
+/** Commands that are sent in order: those of the function `command`, or the calls to one room. */
+export class Lane {
+  readonly name = Array.from({ length: 4 }, () => randomWord().toString(16).padStart(8, "0")).join("");
+  readonly order = new CallOrder<Entry>();
+  lastNumber = 0;
+
+  /** A call in progress keeps this object from being collected. */
+  owner: object | undefined;
+}
+
+/** Sends the commands of one connection, and repeats them until each has an outcome. */
+class CommandQueue {
+  readonly #connection: HubConnectionLike;
+  readonly #monitor: Monitor;
+  readonly #logins: Logins;
+  readonly #invoker: CallInvoker;
+  readonly #commands = new Lane();
+  readonly #busyRooms = new Set<Lane>();
+  readonly #listener = () => this.#sendDue();
+  #count = 0;
+  #callsInFlight = 0;
+
+  // A call that is too large fails all calls of its connection. Those are then repeated one at a time, so that only it is given up.
+  #isSuspectInFlight = false;
+
+  constructor(connection: HubConnectionLike) {
+    this.#connection = connection;
+    this.#monitor = monitorOf(connection);
+    this.#logins = loginsOf(connection);
+    this.#invoker = new CallInvoker(connection);
+  }
+
+  /** Throws unless there is space for another command. */
+  admit(): void {
+    if (this.#count >= maxCommands)
+      throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
+  }
+
+  /** Resolves with the hub's reply. A call to a room has the lane of that room, and `onSend` is called before each of its attempts. */
+  async run(command: PreparedCommand, lane: Lane = this.#commands, onSend?: () => void): Promise<unknown> {
+    const { timeout, signal } = command;
+    let entry!: Entry;
+    const result = new Promise((resolve, reject) => {
+      const [number, login, deadline] = [++lane.lastNumber, this.#logins.current(), Date.now() + timeout];
+      entry = { ...command, lane, number, login, deadline, onSend, resolve, reject, phase: "waiting", attempts: 0, doubts: 0, faults: 0 };
+    });
+    const timer = setTimeout(() => this.#giveUp(entry), timeout);
+    const abort = () => this.#fail(entry, abortError(signal?.reason, entry.doubts > 0));
+    signal?.addEventListener("abort", abort);
+    this.#add(entry);
+    this.#sendDue();
+    try {
+      return await result;
+    } finally {
+      clearTimeout(timer);
+      clearTimeout(entry.delay);
+      signal?.removeEventListener("abort", abort);
+    }
+  }
+
+  get #isConnected(): boolean {
+    return this.#connection.state === "Connected";
+  }
+
+  #sendDue(): void {
+    if (this.#monitor.isEnded) return this.#failAll();
+    this.#logins.current();
+    this.#sendCommands();
+    for (const lane of this.#busyRooms) {
+      if (!this.#isConnected || this.#callsInFlight >= maxCallsInFlight) return;
+      this.#sendCalls(lane.order);
+    }
+  }
+
+  /** The hub runs these in the order of their arrival. No further one is sent during a repeat. */
+  #sendCommands(): void {
+    let count = 0;
+    for (const entry of this.#commands.order.calls) {
+      if (!this.#isConnected || entry.login.tag === undefined || ++count > maxCommandsInFlight) return;
+      if (entry.phase === "waiting") this.#send(entry, () => this.#connection.invoke!(entry.method, ...entry.args, entry.key ??= keyOf(entry)));
+      if (entry.phase === "delaying" || entry.attempts > 1) return;
+    }
+  }
+
+  #sendCalls(order: CallOrder<Entry>): void {
+    for (let next = order.next(); next; next = order.next()) {
+      const { call, previous } = next;
+      const mayFollow = !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
+      if (call.login.tag === undefined || (previous && !mayFollow) || (call.isSuspect && this.#isSuspectInFlight)) return;
+      order.sent(call);
+      call.follows = previous !== undefined;
+      this.#send(call, () => this.#invokeCall(call));
+    }
+  }
+
+  /** Each attempt names the oldest call anew, so that the room refuses a late copy of one that the page has given up. */
+  #invokeCall(call: Entry): Promise<unknown> {
+    const { isSuspect = false, follows = false } = call;
+    call.onSend?.();
+    const reply = this.#invoker.invoke(call.args, keyOf(call), follows);
+    const end = () => {
+      this.#callsInFlight--;
+      if (isSuspect) this.#isSuspectInFlight = false;
+      this.#monitor.changed();
+    };
+    this.#callsInFlight++;
+    this.#isSuspectInFlight ||= isSuspect;
+    reply.then(end, end);
+    return reply;
+  }
+
+  async #send(entry: Entry, invoke: () => Promise<unknown>): Promise<void> {
+    if (Date.now() >= entry.deadline) return this.#giveUp(entry);
+    entry.phase = "sent";
+    entry.attempts++;
+    entry.doubts++;
+    let hasFailedAtOnce: Promise<boolean> | undefined;
+    try {
+      const reply = invoke();
+      hasFailedAtOnce = Promise.race([reply, undefined]).then(() => false, () => true);
+      entry.resolve(await reply);
+      this.#remove(entry);
+    } catch (error) {
+      entry.phase = "delaying";
+      entry.lastError = error;
+      entry.isSuspect ||= isUnreadable(error);
+      const failure = failureOf(error, this.#isConnected);
+      if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.doubts > 1, error));
+      else this.#endUnlessRepeatable(entry, failure);
+      if (entry.lane.order.calls.has(entry)) this.#repeat(entry);
+    }
+  }
+
+  #repeat(entry: Entry): void {
+    const wait = () => {
+      entry.phase = "waiting";
+      this.#monitor.changed();
+    };
+
+    // A call behind another one waits for that, and needs no pause of its own.
+    if (entry.follows) {
+      entry.attempts--;
+      wait();
+    } else {
+      entry.delay = setTimeout(wait, delayAfter(entry.attempts - 1));
+    }
+  }
+
+  #endUnlessRepeatable(entry: Entry, failure: Failure): void {
+    if (failure.hasProof) entry.doubts--;
+    if (failure.kind === "refusal") {
+      const mayHaveHappened = entry.doubts > 0 || failure.code === outcomeUnknown;
+      this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappened, entry.lastError));
+    } else if (failure.kind === "fault" && ++entry.faults >= maxFaults) {
+      this.#giveUp(entry);
+    }
+  }
+
+  #giveUp(entry: Entry): void {
+    const { method, lastError } = entry;
+    const reason = withAdvice(describe(lastError ?? "There was no result in time."));
+    const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown]
+      : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"]
+      : ["the server was not available. Nothing has changed.", "unavailable"];
+    this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
+  }
+
+  #failAll(): void {
+    for (const entry of [this.#commands, ...this.#busyRooms].flatMap(lane => [...lane.order.calls]))
+      this.#fail(entry, commandError(`${entry.method}: the page has closed the connection.`, "closed", entry.doubts > 0));
+  }
+
+  #fail(entry: Entry, error: unknown): void {
+    entry.reject(error);
+    this.#remove(entry);
+  }
+
+  #add(entry: Entry): void {
+    entry.lane.order.calls.add(entry);
+    if (entry.lane !== this.#commands) this.#busyRooms.add(entry.lane);
+    this.#count++;
+    this.#monitor.listeners.add(this.#listener);
+    this.#monitor.changed();
+  }
+
+  #remove(entry: Entry): void {
+    const { calls } = entry.lane.order;
+    if (!calls.delete(entry)) return;
+    if (calls.size === 0) this.#busyRooms.delete(entry.lane);
+    if (--this.#count === 0) this.#monitor.listeners.delete(this.#listener);
+    this.#monitor.changed();
+  }
+}
+
+function keyOf({ lane, login, number }: Entry): string {
+  const [oldest] = lane.order.calls;
+  return commandKey(lane.name, login.tag!, number, oldest!.number);
+}
+
+/** SignalR serializes a call before invoke() returns, so its promise has failed by then. With a stateful reconnect, it does that later. */
+async function isUnserializable(hasFailedAtOnce: Promise<boolean> | undefined, error: unknown, args: readonly unknown[]): Promise<boolean> {
+  if (await hasFailedAtOnce) return !isClosing(error);
+  try {
+    JSON.stringify(args);
+    return false;
+  } catch (failure) {
+    return describe(failure) === describe(error);
+  }
+}
+
+export const queueOf = perConnection(connection => new CommandQueue(connection));

@@ -1,0 +1,69 @@
+// The rooms of a hub that the server maps with MapRoomHub.
+import { checkConnection } from "./callbacks.ts";
+import { withConnectTimeout } from "./connect-timeout.ts";
+import { monitorOf } from "./monitor.ts";
+import { perConnection } from "./per-connection.ts";
+import { createRoom, type Room } from "./room.ts";
+import { retryForever, startWithRetry } from "./start.ts";
+import { createStatusStore } from "./status.ts";
+import { maxRetryWindow, type Timer } from "./timing.ts";
+import type { AnyRooms, ConnectedRooms, ConnectOptions, HubConnectionLike, OfferedRoom, RoomClient, RoomConnection } from "./types.ts";
+
+/**
+ * Connects to a hub that the server maps with `MapRoomHub`, and returns its rooms immediately. Calls and streams wait for the connection.
+ * It has the time limits of `withConnectTimeout`, and retries until you call `close()`, also after a denial. Only a hub that refuses
+ * the client ends the attempts. Pass the type `Rooms` of the generated file, so that the compiler checks each name, input, reply, view and entry.
+ */
+export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(url: string, options: ConnectOptions = {}): ConnectedRooms<TRooms> {
+  const { onError, signalR = (globalThis as ConnectOptions).signalR, ...urlOptions } = options;
+  if (typeof signalR?.HubConnectionBuilder !== "function")
+    throw new Error("connectRooms needs Microsoft's SignalR client. Install @microsoft/signalr, or load /clusteractors/signalr.js first.");
+  const connection: RoomConnection & { stop(): Promise<void> } =
+    new signalR.HubConnectionBuilder().withUrl(url, withConnectTimeout(urlOptions)).withAutomaticReconnect(retryForever).build();
+  const monitor = monitorOf(connection);
+  monitor.onError = onError;
+  monitor.isManaged = true;
+  const closing = new AbortController();
+  let timer: Timer | undefined;
+
+  // A denial can end, as when the user signs in. It is tried again, like one after a reconnect.
+  const start = () => startWithRetry(connection, { onError, signal: closing.signal }).catch(() => {
+    if (!closing.signal.aborted) timer = setTimeout(start, maxRetryWindow);
+  });
+  start();
+  return {
+    ...roomsOf<TRooms>(connection),
+    connection,
+    close() {
+      closing.abort();
+      clearTimeout(timer);
+      monitor.end();
+      return connection.stop();
+    },
+  };
+}
+
+const clientOf = perConnection(connection => ({ get: createRoomCache(connection), status: createStatusStore(connection) }));
+
+/** Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`. */
+export function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(connection: HubConnectionLike): RoomClient<TRooms> {
+  checkConnection(connection);
+  return clientOf(connection) as unknown as RoomClient<TRooms>;
+}
+
+/** A room that nothing uses any more is collected, where the runtime allows that. */
+function createRoomCache(connection: HubConnectionLike): (type: string, id?: string | null) => Room {
+  const rooms = new Map<string, { deref(): Room | undefined }>();
+  const registry = globalThis.FinalizationRegistry && new FinalizationRegistry<string>(key => rooms.get(key)?.deref() || rooms.delete(key));
+  return (type, id = null) => {
+    if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
+    if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
+    const key = JSON.stringify([type, id]);
+    const known = rooms.get(key)?.deref();
+    if (known) return known;
+    const room = createRoom(connection, { type, id });
+    rooms.set(key, registry ? new WeakRef(room) : { deref: () => room });
+    registry?.register(room, key);
+    return room;
+  };
+}
