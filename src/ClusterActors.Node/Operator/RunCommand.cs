@@ -94,7 +94,15 @@ internal static class CheckConfigCommand
                 return ExitCodes.Configuration;
             }
 
-            var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, LoadHandler(settings) ? Akka.Configuration.Config.Empty : null);
+            var hasOwnHandler = settings.RunsWorker && !BusinessHandlers.IsBuiltIn(settings.Worker.Handler);
+            if (hasOwnHandler && LoadHandler(settings.Worker.Handler) is { } problem)
+            {
+                console.WriteError(problem);
+                console.WriteError("To check the other settings on a machine without the handler, add --set worker.handler=echo.");
+                return ExitCodes.Configuration;
+            }
+
+            var warnings = akka.IsEmpty ? [] : MemberSettings.Check(settings, akka, hasOwnHandler ? Akka.Configuration.Config.Empty : null);
 
             // The same settings are valid for an application that registers its hubs or its handler in code.
             if (settings is { RunsWorker: true, PostgreSql.IsOn: true, Worker.Handler: "data" })
@@ -116,20 +124,18 @@ internal static class CheckConfigCommand
         }
     }
 
-    /// <summary>Loads the assembly of the user's handler, whose types Akka's settings may name. Returns whether there is such a handler.</summary>
-    private static bool LoadHandler(NodeSettings settings)
+    /// <summary>Loads the assembly of the user's handler, whose types Akka's settings may name.</summary>
+    /// <returns>Null if the handler was found, otherwise the error that the start would report.</returns>
+    private static string? LoadHandler(string handler)
     {
-        if (!settings.RunsWorker || BusinessHandlers.IsBuiltIn(settings.Worker.Handler))
-            return false;
         try
         {
-            _ = BusinessHandlers.FindWithServices(settings.Worker.Handler);
+            _ = BusinessHandlers.FindWithServices(handler);
+            return null;
         }
-        catch (ArgumentException)
+        catch (ArgumentException failure)
         {
-            // A file is often checked on a machine without the handler. A setting that needs one of its types then has its own error.
+            return failure.Message;
         }
-
-        return true;
     }
 }

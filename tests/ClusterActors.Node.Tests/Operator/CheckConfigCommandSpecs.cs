@@ -48,6 +48,22 @@ public sealed class CheckConfigCommandSpecs : IDisposable
         Assert.Contains(message, code == 0 ? console.Output : console.Errors, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Shop.Greeter, missing/Shop.dll", "Shop.dll, which does not exist")]
+    [InlineData("Shop.Greeter, MissingShop", "MissingShop.dll, which does not exist")]
+    [InlineData("Shop.Greeter, ClusterActors.Node", "ClusterActors.Node.dll, which has no such type")]
+    public async Task A_handler_that_the_start_would_not_find_is_an_error_on_a_worker(string handler, string message)
+    {
+        await File.WriteAllTextAsync(_file, $"clusterActors.worker.handler = \"{handler}\"");
+        var console = new CapturedConsole();
+
+        Assert.Equal(2, await console.RunAsync("check-config", _file));
+
+        Assert.Contains(message, console.Errors, StringComparison.Ordinal);
+        Assert.Empty(console.Output);
+        Assert.Equal(0, await console.RunAsync("check-config", _file, "--set", "clustersRole=2"));
+    }
+
     [Fact]
     public async Task A_missing_file_prints_an_error_and_exits_with_2()
     {

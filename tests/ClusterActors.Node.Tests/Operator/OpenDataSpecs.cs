@@ -38,7 +38,7 @@ public sealed class OpenDataSpecs : IDisposable
     [InlineData("bind=any", "security.openData=on")]
     [InlineData("bind=any", "clustersRole=2")]
     [InlineData("bind=any", "worker.handler=echo")]
-    [InlineData("bind=any", "worker.handler=\"Shop.Orders, Shop\"")]
+    [InlineData("bind=any", "worker.handler=\"ClusterActors.Node.Dev.DevChatHandler, ClusterActors.Node\"")]
     [InlineData("bind=any", "tokens.keys=\"https://localhost/keys\"", "tokens.issuer=login", "tokens.audience=shop")]
     public async Task A_node_that_serves_no_data_to_strangers_is_accepted(params string[] sets) => Assert.Equal((0, ""), await CheckAsync(sets));
 
