@@ -13,6 +13,9 @@ WORKDIR /source
 COPY --from=projects /source ./
 RUN dotnet restore src/ClusterActors.Node -p:_IsPublishing=true
 COPY .editorconfig ./
+# The program embeds these two files.
+COPY hocon/node.hocon ./hocon/
+COPY deploy/systemd/clusteractors.service ./deploy/systemd/
 COPY src ./src
 RUN dotnet publish src/ClusterActors.Node -c Release -o /app
 

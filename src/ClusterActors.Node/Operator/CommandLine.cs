@@ -9,6 +9,7 @@ using ClusterActors.Node.Operator.Inventory;
 using ClusterActors.Node.Operator.Jobs;
 using ClusterActors.Node.Operator.Kubernetes;
 using ClusterActors.Node.Operator.Rollouts;
+using ClusterActors.Node.Operator.Setup;
 using ClusterActors.Node.Run;
 
 namespace ClusterActors.Node.Operator;
@@ -85,6 +86,8 @@ internal static class CommandLine
             "Run and operate ClusterActors, a clustered WebSocket and TCP server. Without a command, it runs a node.");
         run.AddTo(root, runNode);
         root.Add(DevCommand.Create(console));
+        root.Add(InitCommand.Create(console));
+        root.Add(TokenCommand.Create(console));
         root.Add(CheckConfigCommand.Create(console));
         root.Add(ReloadCommand.Create(console));
         root.Add(HealthCommand.Create(console));

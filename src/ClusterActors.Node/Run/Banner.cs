@@ -98,7 +98,8 @@ internal static class Banner
     private static string At(NodeSettings settings, int port) =>
         settings.Host.Contains(':', StringComparison.Ordinal) ? $"[{settings.Host}]:{port}" : $"{settings.Host}:{port}";
 
-    private static string Quoted(string path) =>
+    /// <summary>Quotes a word for the shell, if it needs that.</summary>
+    internal static string Quoted(string path) =>
         path.All(character => char.IsLetterOrDigit(character) || "/\\:._-+~".Contains(character, StringComparison.Ordinal)) ? path
         : OperatingSystem.IsWindows() ? $"\"{path}\""
         : $"'{path.Replace("'", "'\\''", StringComparison.Ordinal)}'";
