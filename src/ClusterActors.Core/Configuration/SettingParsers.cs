@@ -219,10 +219,16 @@ internal static class SettingParsers
     {
         // An unquoted null is not a string, and a .NET host's configuration loses the quotes.
         value = written is HoconNull ? "null" : (written as HoconScalar)?.Text.TrimEnd('/') ?? string.Empty;
-        return value is "*" or "null"
-            || (Uri.TryCreate(value, UriKind.Absolute, out var uri) && uri.Authority.Length > 0
-                && value.EndsWith(uri.Authority, StringComparison.OrdinalIgnoreCase))
-            ? null
+        if (value is "*" or "null")
+            return null;
+        if (!Uri.TryCreate(value, UriKind.Absolute, out var uri) || uri.Authority.Length == 0)
+            return "it is not an origin";
+        if (uri.Scheme is "ws" or "wss")
+            return $"an origin is the address of the page, not of its WebSocket, so it begins with {(uri.Scheme == "ws" ? "http" : "https")}://";
+        if (value.EndsWith(uri.Authority, StringComparison.OrdinalIgnoreCase))
+            return null;
+        return uri.IsDefaultPort && value.EndsWith(FormattableString.Invariant($"{uri.Authority}:{uri.Port}"), StringComparison.OrdinalIgnoreCase)
+            ? $"a browser omits the default port, so write {uri.Scheme}://{uri.Authority}"
             : "it is not an origin";
     }
 

@@ -69,6 +69,8 @@ internal sealed class TokenKeyReader
         {
             if (block.Label is null)
                 _problems.Add(block.Damage);
+            else if (CertificateFile.IsPkcs7(block))
+                _problems.Add($"line {block.Line}: {CertificateFile.DescribePkcs7(isPem: true)}");
             else
                 Add($"line {block.Line}: the {block.Label}", () => Import(block));
         }
@@ -93,16 +95,26 @@ internal sealed class TokenKeyReader
     {
         try
         {
-            if (!JsonElement.Parse(text, Lenient).TryGetProperty("keys", out var keys) || keys.ValueKind != JsonValueKind.Array)
+            var root = JsonElement.Parse(text, Lenient);
+            if (!root.TryGetProperty("keys", out var keys) || keys.ValueKind != JsonValueKind.Array)
             {
-                _problems.Add($"the JSON object has no array \"keys\"; the URL of an OpenID discovery document must contain {KeyLocation.OpenIdPath}");
+                _problems.Add(root.TryGetProperty("kty", out _)
+                    ? "it is a single JSON Web Key, not a key set; write it as { \"keys\": [ KEY ] }"
+                    : $"the JSON object has no array \"keys\"; the URL of an OpenID discovery document must contain {KeyLocation.OpenIdPath}");
+                return;
+            }
+
+            // Anyone who reads this document could issue tokens, so all of it is refused.
+            if (keys.EnumerateArray().Index().Where(key => IsPrivate(key.Item)).Select(key => NameOf(key.Index, key.Item)).FirstOrDefault() is { } secret)
+            {
+                _problems.Add($"{secret} is a private key; only public keys are wanted here, without the members d, p, q, dp, dq and qi");
                 return;
             }
 
             // Each key is read by itself, so that a damaged one does not hide the others.
             foreach (var (index, key) in keys.EnumerateArray().Index())
             {
-                var name = key.ValueKind == JsonValueKind.Object && key.TryGetProperty("kid", out var id) ? $"key \"{id}\"" : $"key {index + 1}";
+                var name = NameOf(index, key);
                 if (key.ValueKind == JsonValueKind.Object && key.TryGetProperty("use", out var use) && use.ToString() is not ("" or "sig"))
                     _problems.Add($"{name} is not for signatures (use is \"{use}\")");
                 else
@@ -115,6 +127,13 @@ internal sealed class TokenKeyReader
             _problems.Add(JsonErrors.Describe(failure));
         }
     }
+
+    private static string NameOf(int index, JsonElement key) =>
+        key.ValueKind == JsonValueKind.Object && key.TryGetProperty("kid", out var id) ? $"key \"{id}\"" : $"key {index + 1}";
+
+    // RFC 7518 section 6. Some serializers write these members of a public key as null or empty.
+    private static bool IsPrivate(JsonElement key) => key.ValueKind == JsonValueKind.Object && key.EnumerateObject().Any(member =>
+        member.Name is "d" or "p" or "q" or "dp" or "dq" or "qi" && member.Value.ValueKind == JsonValueKind.String && !member.Value.ValueEquals(""));
 
     private static AsymmetricSecurityKey? Import(JsonWebKey key)
     {

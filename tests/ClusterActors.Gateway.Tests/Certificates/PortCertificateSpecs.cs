@@ -59,6 +59,29 @@ public sealed class PortCertificateSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    public void A_PFX_file_with_many_rounds_loads()
+    {
+        var file = _own.ExportPkcs12(new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 600_000), Password);
+
+        Assert.True(Load(file, key: null, Password).Certificate.HasPrivateKey);
+    }
+
+    [Theory]
+    [InlineData("PKCS7")]
+    [InlineData("CERTIFICATE")] // as Windows writes it
+    [InlineData(null)]
+    public void A_PKCS7_chain_is_named_with_the_command_that_converts_it(string? label)
+    {
+        var chain = new X509Certificate2Collection { _own, _between.Certificate }.Export(X509ContentType.Pkcs7)!;
+
+        Assert.StartsWith(
+            $"certificate: it is a PKCS #7 chain (.p7b); 'openssl pkcs7 -print_certs {(label is null ? "-inform DER " : "")}-in",
+            Mistake(label is null ? chain : Bytes(PemEncoding.WriteString(label, chain)), Bytes(Key)),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_order_of_certificates_does_not_matter()
     {
         Assert.Equal(["CN=chat.example.com", "CN=between"], Sent(Load(Bytes(_between.Chain + Own), Bytes(Key))));
@@ -131,7 +154,6 @@ public sealed class PortCertificateSpecs : IDisposable
             (Unknown, Mistake(Bytes("hello"))),
             (Unknown, Mistake(Encoding.Unicode.GetBytes(Own))),
             (Unknown, Mistake(pfx[..^20], password: Password)),
-            (Unknown, Mistake(new X509Certificate2Collection(_own).Export(X509ContentType.Pkcs7)!)),
             ("passwordFile: the private key is encrypted; set the file that contains its password", Mistake(Bytes(Own), locked)),
             ("passwordFile: the private key is encrypted; set the file that contains its password", Mistake(pfx)),
             ("passwordFile: the password is wrong, or the private key belongs to another", Mistake(Bytes(Own), locked, "wrong")),

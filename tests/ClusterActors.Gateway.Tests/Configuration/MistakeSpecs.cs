@@ -64,6 +64,8 @@ public class MistakeSpecs
         [InlineData("connection.maxMessageBytes=1", "it is out of range; expected a size from 1KiB to 1GiB.")]
         [InlineData("connection.pingAfter=0s", "it is out of range; expected a duration from 1s to 1d, or off.")]
         [InlineData("security.allowedOrigins=chat.example.com", "it is not an origin; expected a list of origins such as https://chat.example.com, null for local files, or * for all.")]
+        [InlineData("security.allowedOrigins=https://chat.example.com:443", "a browser omits the default port, so write https://chat.example.com; expected a list of origins such as https://chat.example.com, null for local files, or * for all.")]
+        [InlineData("security.allowedOrigins=wss://chat.example.com", "an origin is the address of the page, not of its WebSocket, so it begins with https://; expected a list of origins such as https://chat.example.com, null for local files, or * for all.")]
         [InlineData("connection.idleTimeout=never", "it is not a duration; expected a duration from 1s to 1d, or off.")]
         [InlineData("connection.outputHighWater=5MiB", "it is above outputLimit; expected at most outputLimit, 4MiB.")]
         [InlineData("connection.totalOutputLimit=1MiB", "it is below outputLimit; expected 0, or at least outputLimit, 4MiB.")]

@@ -37,6 +37,21 @@ public sealed class TokenKeyReaderSpecs : IDisposable
         Assert.StartsWith(problem, Assert.Single(set.Problems), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("\"AQAB\"", 0)]
+    [InlineData("null", 2)] // a public key from a serializer that writes all members
+    public void A_key_set_with_a_private_key_is_refused_as_a_whole(string secret, int keys)
+    {
+        var set = Read(KeySet(_good.WebKey, $"{_good.WebKey[..^1]},\"d\":{secret}}}"));
+
+        Assert.Equal(keys, set.Keys.Length);
+        Assert.Equal(keys == 0, set.Problems.Any(problem => problem.StartsWith("key \"good\" is a private key", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void A_single_web_key_is_named_as_such() =>
+        Assert.StartsWith("it is a single JSON Web Key", Assert.Single(Read(_good.WebKey).Problems), StringComparison.Ordinal);
+
     [Fact]
     public void A_web_key_whose_coordinate_lacks_its_leading_zero_is_used()
     {
