@@ -13,6 +13,9 @@ internal static class NodeFolder
     /// <summary>The file that a running node locks.</summary>
     public const string LockName = "lock";
 
+    /// <summary>The file that records the node's ports.</summary>
+    public const string PortsName = "ports";
+
     // Windows reserves these names for devices, with or without an extension.
     private static readonly HashSet<string> Devices = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -36,12 +39,13 @@ internal static class NodeFolder
             .Where(node => IsNode(node) && HasData(dataDirectory, node))
             .Order(StringComparer.Ordinal);
 
-    /// <summary>Whether a node's directory has more than its lock, or cannot be read.</summary>
+    /// <summary>Whether a node's directory has more than its lock and its ports, or cannot be read.</summary>
     public static bool HasData(string dataDirectory, string node)
     {
         try
         {
-            return Directory.EnumerateFileSystemEntries(PathOf(dataDirectory, node, "")).Any(entry => Path.GetFileName(entry) != LockName);
+            return Directory.EnumerateFileSystemEntries(PathOf(dataDirectory, node, ""))
+                .Any(entry => Path.GetFileNameWithoutExtension(entry) is not (LockName or PortsName));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -204,6 +204,7 @@ public sealed class HostingSpecs : IDisposable
             services => services.AddHubHandler(hubs => hubs.MapHub<SecureHub>("/secure")).AddSignalR(options => options.KeepAliveInterval = TimeSpan.FromMilliseconds(1)),
             clock: null,
             "connection.handshakeTimeout=1m",
+            TestToken.AudienceSetting,
             $"tokens.keys=\"{_files.Write("issuer.pem", key.ExportSubjectPublicKeyInfoPem()).Replace('\\', '/')}\"");
         var url = $"http://127.0.0.1:{worker.Port}/secure";
 

@@ -46,6 +46,12 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     /// <summary>Whether the application has set options, which only this node would read.</summary>
     public bool HasOptions => options.Value.ToSettings().Count > 0;
 
+    private static string? StateDirectory => NodeSettingsReader.StateDirectory(Environment.GetEnvironmentVariable);
+
+    /// <summary>Whether the default directory is in the content root of a deployed application, which the next deployment usually replaces.</summary>
+    private bool IsDefaultReplaced =>
+        mode is not HostMode.Application { IsInTest: true } && StateDirectory is null && services.GetService<IHostEnvironment>()?.IsDevelopment() == false;
+
     /// <summary>Adds the node to its actor system. Resolving a service runs this, even for a logger, so it must not log or change files.</summary>
     /// <exception cref="ConfigurationException">The settings are invalid.</exception>
     public void AddTo(AkkaConfigurationBuilder akka)
@@ -77,10 +83,12 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
             _log.LogInformation(
                 "ClusterActors forms a fleet with the instances on this machine. "
                     + "To include other machines, set security.secretFile, and do not set host to a loopback address");
+        else if (settings.NeedsDataDirectory)
+            _log.LogInformation("ClusterActors runs as a single instance. To store data, set dataDirectory. To form a fleet, also set clustersServer");
         else if (settings is { ClustersSwitch: false, PostgreSql.IsOn: false })
             _log.LogInformation(
                 "ClusterActors runs as a single instance, with its data in {Directory}. To form a fleet, set clustersServer", settings.DataDirectory);
-        if (Path.GetFileName(settings.DataDirectory) == DefaultFolder)
+        if (!settings.NeedsDataDirectory && Path.GetFileName(settings.DataDirectory) == DefaultFolder)
             HideFromGit(settings.DataDirectory);
         if (settings is { ClustersSwitch: true, PostgreSql.IsOn: false })
             await WaitAsync(() => TryMoveSingleFolder(settings), cancellation).ConfigureAwait(false);
@@ -153,7 +161,7 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
         var inCode = options.Value.ToSettings();
         foreach (var (key, value) in services.GetService<NodeAddition>()?.Settings.AsEnumerable() ?? [])
             inCode[key] = value;
-        return ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory);
+        return ApplicationSettings.Load(services.GetRequiredService<IConfiguration>(), inCode, DefaultDirectory, IsDefaultReplaced);
     }
 
     private void HideFromGit(string directory)
@@ -177,11 +185,10 @@ internal sealed class ApplicationNode(IServiceProvider services, IOptions<Cluste
     {
         if (mode is HostMode.Application { IsInTest: true })
             return (_temporary ??= Directory.CreateTempSubdirectory("clusteractors-")).FullName;
-        if (Environment.GetEnvironmentVariable("STATE_DIRECTORY") is { Length: > 0 } ofSystemd)
-            return ofSystemd.Split(':')[0];
 
-        // A deployment usually replaces the content root, and a fleet would lose its votes with it.
-        var environment = services.GetRequiredService<IHostEnvironment>();
-        return isFleet && !environment.IsDevelopment() ? null : Path.Combine(environment.ContentRootPath, DefaultFolder);
+        // A single instance with only hubs stores nothing, so it starts without a directory.
+        return isFleet && IsDefaultReplaced
+            ? null
+            : StateDirectory ?? Path.Combine(services.GetRequiredService<IHostEnvironment>().ContentRootPath, DefaultFolder);
     }
 }

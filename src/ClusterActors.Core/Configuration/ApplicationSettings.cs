@@ -24,8 +24,10 @@ internal static class ApplicationSettings
     /// <param name="configuration">The host's configuration.</param>
     /// <param name="inCode">Settings by key, which override the configuration.</param>
     /// <param name="defaultDirectory">Returns the data directory for a fleet or a single instance; null if there is no default.</param>
+    /// <param name="isDefaultReplaced">Whether a deployment would replace the default directory, so that nothing may be stored there.</param>
     /// <exception cref="ConfigurationException">The settings are invalid. The exception lists all errors.</exception>
-    public static LoadedConfiguration Load(IConfiguration configuration, IReadOnlyDictionary<string, string> inCode, Func<bool, string?> defaultDirectory) =>
+    public static LoadedConfiguration Load(
+        IConfiguration configuration, IReadOnlyDictionary<string, string> inCode, Func<bool, string?> defaultDirectory, bool isDefaultReplaced = false) =>
         ConfigurationLoader.Load(configuration, (written, reference, journal) =>
         {
             written = written.Under(SectionOf(inCode, "ClusterActorsOptions", reference));
@@ -43,6 +45,7 @@ internal static class ApplicationSettings
                     null,
                     "an instance of a fleet keeps its data and votes there",
                     "a directory that survives a deployment, or AddClusterActorsPostgreSql");
+            journal.NeedsDataDirectory = needsDirectory && isDefaultReplaced;
             journal.NeedsNoPort = true;
             journal.HasSingleNode = !isFleet && !hasDatabase && !Has(written, "node");
             RefuseUnused(written, isFleet, journal);

@@ -12,8 +12,8 @@ public static class ConfigurationLoader
     private const string ReferenceResource = "ClusterActors.reference.hocon";
 
     /// <summary>Reads the configuration of a node.</summary>
-    /// <param name="file">A HOCON file that is not empty, or <see langword="null"/> for the defaults. Includes are relative
-    /// to it.</param>
+    /// <param name="file">A HOCON file that is not empty, or <see langword="null"/> for the defaults. Includes and the relative
+    /// paths in it start at its directory.</param>
     /// <param name="sets">Overrides of the form <c>key=value</c>. A key is relative to <c>clusterActors</c>, or starts with
     /// <c>clusterActors.</c> or <c>akka.</c>.</param>
     /// <exception cref="ConfigurationException">The configuration is invalid. The exception lists all errors.</exception>
@@ -47,7 +47,12 @@ public static class ConfigurationLoader
     }
 
     internal static LoadedConfiguration Load(
-        string? file, IReadOnlyList<string> sets, Func<string, string?> environment, string machineName, IReadOnlyDictionary<string, string>? variables = null)
+        string? file,
+        IReadOnlyList<string> sets,
+        Func<string, string?> environment,
+        string machineName,
+        IReadOnlyDictionary<string, string>? variables = null,
+        bool readsVariables = true)
     {
         ArgumentNullException.ThrowIfNull(sets);
         var journal = new SettingsJournal();
@@ -55,8 +60,12 @@ public static class ConfigurationLoader
         var files = new HoconFiles();
         var read = file is null ? null : Reading(() => files.Read(file));
         var written = read is null ? reference : reference.Under(read);
-        if (variables is not null)
+        if (file is not null)
+            journal.Paths = SettingPaths.Of(file);
+        if (variables is not null && readsVariables)
             written = EnvironmentSettings.Apply(variables, written, reference, journal);
+        else if (variables is not null)
+            EnvironmentSettings.RefuseUnread(variables, files.ReferencedRoots, journal);
         foreach (var set in sets)
         {
             written = SetOption.Apply(set, written, journal);
@@ -69,6 +78,7 @@ public static class ConfigurationLoader
         return read is null || read.Members.ContainsKey(KnownKeys.Root) || read.Members.ContainsKey(KnownKeys.Akka) ? loaded : throw Refusal(
             file!, "the file contains no settings and may be truncated; to use the defaults, omit the file or write clusterActors { }");
     }
+
     private static LoadedConfiguration Read(
         HoconSection written,
         HoconSection reference,

@@ -40,7 +40,8 @@ internal static class DefaultNode
             ? former
             : settings.Node;
 
-    private static int? PortOf(string node) =>
+    /// <summary>Returns the port at the end of a default id; null if there is none.</summary>
+    public static int? PortOf(string node) =>
         node.LastIndexOf('-') is >= 0 and var dash && ushort.TryParse(node.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port)
             ? port
             : null;

@@ -40,6 +40,17 @@ internal static class EnvironmentSettings
             section => OriginOf(names.First(each => Overlaps(each.Key, section.Path)).Value)));
     }
 
+    /// <summary>Refuses the variables that name a setting although <c>--env</c> is missing, unless a substitution reads them.</summary>
+    public static void RefuseUnread(IReadOnlyDictionary<string, string> variables, IReadOnlySet<string> substituted, SettingsJournal journal)
+    {
+        var unread = variables
+            .Where(variable => variable.Key.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase) && variable.Value.Length > 0)
+            .Select(variable => variable.Key)
+            .Where(name => !substituted.Contains(name));
+        foreach (var name in unread.Order(StringComparer.Ordinal))
+            journal.Refuse(string.Empty, HoconSection.Empty(OriginOf(name)), "it is read only with the option --env", "that option, or no such variable");
+    }
+
     private static HoconOrigin OriginOf(string variable) => new($"environment variable {SettingText.Short(variable)}", 0);
 
     /// <summary>Whether two keys are equal, or one contains the other as a list contains its elements.</summary>

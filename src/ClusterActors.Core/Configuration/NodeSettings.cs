@@ -62,9 +62,15 @@ internal sealed record NodeSettings
 
     /// <summary>
     /// The node stores all its files here, in a subdirectory named after <see cref="Node"/> that is created on demand.
-    /// A relative path starts at the working directory. Key <c>dataDirectory</c>.
+    /// Key <c>dataDirectory</c>.
     /// </summary>
     public required string DataDirectory { get; init; }
+
+    /// <summary>What a relative <c>dataDirectory</c> means when the node is started in another way. The node's data must not be there.</summary>
+    internal IReadOnlyList<string> OtherDataDirectories { get; init; } = [];
+
+    /// <summary>Whether the node must store nothing, because <see cref="DataDirectory"/> is a default that a deployment would replace.</summary>
+    internal bool NeedsDataDirectory { get; init; }
 
     /// <summary>Section <c>report</c>.</summary>
     public required ReportSettings Report { get; init; }

@@ -6,6 +6,8 @@ namespace ClusterActors.Core.Configuration;
 /// <summary>Builds <see cref="NodeSettings"/> from a configuration and collects all its errors.</summary>
 internal static class NodeSettingsReader
 {
+    private const string DataDirectoryKey = "dataDirectory";
+
     /// <summary>Reads section <c>clusterActors</c>.</summary>
     /// <param name="written">The effective configuration, including the defaults.</param>
     /// <param name="reference">reference.hocon.</param>
@@ -47,7 +49,7 @@ internal static class NodeSettingsReader
                 "clustersWitness", "a list of host:port, IPv6 as [::1]:9292", SettingParsers.Address),
             AkkaMember = reader.OnOff("akkaMember"),
             AkkaPort = reader.Integer("akkaPort", 0, IPEndPoint.MaxPort),
-            DataDirectory = reader.Text("dataDirectory", "the path of a directory", IsPath),
+            DataDirectory = reader.DirectoryPath(DataDirectoryKey, "the path of a directory", IsPath),
             Report = ReportSettings.Read(reader.Section("report")),
             Worker = WorkerSettings.Read(reader.Section("worker")),
             Store = StoreSettings.Read(reader.Section("store")),
@@ -67,6 +69,17 @@ internal static class NodeSettingsReader
             Compat = CompatSettings.Read(reader.Section("compat")),
         });
 
+        if (reader.PathFromFile(DataDirectoryKey) is { } relative)
+        {
+            // The settings file of a service is in /etc, where it cannot write.
+            var state = reader.IsUnset(DataDirectoryKey) ? StateDirectory(environment) : null;
+            settings = settings with
+            {
+                DataDirectory = state is null ? settings.DataDirectory : Path.Combine(state, relative),
+                OtherDataDirectories = [relative, settings.DataDirectory],
+            };
+        }
+
         if (settings.PostgreSql.IsOn)
             settings = DisposableNode.Complete(settings, section, below, machineName, environment);
         NodeSettingsRules.Check(settings, reader.Refuse, journal.NeedsNoPort);
@@ -80,11 +93,16 @@ internal static class NodeSettingsReader
         {
             Node = node,
             DoubtfulNodes = doubtful,
+            NeedsDataDirectory = journal.NeedsDataDirectory,
             ClustersHost = settings.ClustersHost.Length > 0 ? settings.ClustersHost : settings.Host,
             Changed = journal.Changed,
             Unused = journal.Unused,
         };
     }
+
+    /// <summary>Returns the directory that systemd has created for the data of this service; null if there is none.</summary>
+    public static string? StateDirectory(Func<string, string?> environment) =>
+        environment("STATE_DIRECTORY") is { Length: > 0 } directories ? directories.Split(':')[0] : null;
 
     private static HoconSection? SectionOf(HoconSection written, string name, SettingsJournal journal)
     {

@@ -142,7 +142,7 @@ internal sealed record SecuritySettings
 
     private static SecuritySettings WithSecond(SecuritySettings settings, SecretKind kind, SettingsReader reader)
     {
-        var file = reader.Text(kind.SecondKey(), "the path of a file, or empty", static text => !text.Any(char.IsControl));
+        var file = reader.FilePath(kind.SecondKey(), "the path of a file, or empty", static text => !text.Any(char.IsControl));
         if (file.Length == 0)
             return settings;
         if (SecretPair.ReadSecond(file, out var second) is { } problem)

@@ -63,14 +63,30 @@ internal sealed class SettingsReader(
     public string Text(string name, string allowed, Func<string, bool> accepts) =>
         Read(name, allowed, SettingParsers.Text(accepts));
 
+    /// <summary>Reads the path of a file, or a value that may end with one (see <see cref="SettingPaths.OfFile"/>).</summary>
+    public string FilePath(string name, string allowed, Func<string, bool> accepts, Func<string, int>? indexOfPath = null) =>
+        Read(name, allowed, journal.Paths.OfFile(SettingParsers.Text(accepts), indexOfPath));
+
+    public string DirectoryPath(string name, string allowed, Func<string, bool> accepts) =>
+        Read(name, allowed, journal.Paths.OfDirectory(SettingParsers.Text(accepts)));
+
+    /// <summary>Returns a path as it was written if it starts at the settings file; otherwise null.</summary>
+    public string? PathFromFile(string name) =>
+        Written(name) is HoconScalar path && !_refused.Contains(name) && journal.Paths.StartsAtFile(path.Text, path.Origin) ? path.Text : null;
+
     /// <summary>Reads the path of a page file; empty for on, <see langword="null"/> for off.</summary>
-    public string? Page(string name) => Read<string?>(name, "off, on for the chat handler's page, or the path of an HTML file", SettingParsers.Page);
+    public string? Page(string name) => Read(
+        name,
+        "off, on for the chat handler's page, or the path of an HTML file",
+        journal.Paths.OfFile<string?>(
+            SettingParsers.Page,
+            text => SettingParsers.Switch(new HoconScalar(text, default), out _) is null || journal.Paths.IsOnlyWithProgram(text) ? -1 : 0));
 
     /// <summary>
     /// Reads a secret from a file, which keeps it out of the configuration and its printouts. Null if no file is set.
     /// </summary>
     public SharedSecret? Secret(string name, string allowed) =>
-        Read<SharedSecret?>(name, allowed, SettingParsers.Secret);
+        Read(name, allowed, journal.Paths.OfFile<SharedSecret?>(SettingParsers.Secret));
 
     public ImmutableArray<T> List<T>(string name, string allowed, SettingParser<T> parseItem) =>
         Read(
@@ -163,6 +179,10 @@ internal sealed class SettingsReader(
             .Select(name => KeyValuePair.Create(name, Written(name)))),
     };
 
+    // In a file, the parser refuses them, and double quotes around them show that they are meant.
+    private static string? WhyQuoted(HoconNode node) =>
+        node is HoconScalar { Origin.Line: 0, Text: ['\'', .., '\''] or ['[', '\'', ..] } ? "the single quotes would be a part of the value" : null;
+
     private string Key(string name) => $"{path}.{name}";
 
     // A null value means the default, as does a key that is missing after its section was set to null.
@@ -180,7 +200,7 @@ internal sealed class SettingsReader(
         }
 
         var node = Written(name);
-        if (parse(node, out var value) is { } problem)
+        if ((parse(node, out var value) ?? WhyQuoted(node)) is { } problem)
         {
             _refused.Add(name);
             journal.Refuse(Key(name), node, problem, allowed);
@@ -213,6 +233,11 @@ internal sealed class SettingsJournal
 
     /// <summary>Whether the id is the default of an application's single instance.</summary>
     public bool HasSingleNode { get; set; }
+
+    /// <inheritdoc cref="NodeSettings.NeedsDataDirectory"/>
+    public bool NeedsDataDirectory { get; set; }
+
+    public SettingPaths Paths { get; set; } = SettingPaths.WithoutFile;
 
     public ImmutableArray<ChangedSetting> Changed => _changed.ToImmutable();
 

@@ -20,12 +20,27 @@ internal sealed record TlsSettings
     internal static TlsSettings Read(SettingsReader reader)
     {
         var common = PortTlsSettings.Read(reader, above: null);
-        return reader.Complete(new TlsSettings
+        var ports = reader.PerPort("ports", [TlsSetting.Certificate, TlsSetting.Key, TlsSetting.PasswordFile], port =>
         {
-            Common = OrNull(common),
-            Ports = reader.PerPort(
-                "ports", [TlsSetting.Certificate, TlsSetting.Key, TlsSetting.PasswordFile], port => OrNull(port.Complete(PortTlsSettings.Read(port, common)))),
+            var own = port.Complete(PortTlsSettings.Read(port, common));
+            RefuseUnusedAuthorities(port, own.ClientAuthorities, [own]);
+            return OrNull(own);
         });
+        RefuseUnusedAuthorities(reader, common.ClientAuthorities, [common, .. ports.Values]);
+        return reader.Complete(new TlsSettings { Common = OrNull(common), Ports = ports });
+    }
+
+    /// <summary>Refuses the authorities of a section if none of its ports checks clients with them, unless the section turns that off itself.</summary>
+    private static void RefuseUnusedAuthorities(SettingsReader reader, string authorities, PortTlsSettings?[] ports)
+    {
+        var isUsed = ports.Any(port => port is { ClientCertificates: not ClientCertificateDemand.Off } && port.ClientAuthorities == authorities);
+        if (authorities.Length > 0 && !isUsed && !reader.IsUnset(TlsSetting.ClientAuthorities) && reader.IsUnset("clientCertificates"))
+        {
+            reader.Refuse(
+                TlsSetting.ClientAuthorities,
+                "no client is asked for a certificate, so every client is admitted",
+                "clientCertificates = require too, or ask or off if you mean to admit clients without one");
+        }
     }
 
     private static PortTlsSettings? OrNull(PortTlsSettings settings) => settings.Certificate.Length > 0 ? settings : null;
@@ -63,7 +78,7 @@ internal sealed record PortTlsSettings
         {
             ClientCertificates = reader.Choice(
                 "clientCertificates", ("off", ClientCertificateDemand.Off), ("ask", ClientCertificateDemand.Ask), ("require", ClientCertificateDemand.Require)),
-            ClientAuthorities = reader.Text(TlsSetting.ClientAuthorities, PathOrNone, IsPathOrEmpty),
+            ClientAuthorities = reader.FilePath(TlsSetting.ClientAuthorities, PathOrNone, IsPathOrEmpty),
         };
         return Load(reader, settings, above);
     }
@@ -74,9 +89,9 @@ internal sealed record PortTlsSettings
 
     private static PortTlsSettings ReadFiles(SettingsReader reader) => new()
     {
-        Certificate = reader.Text(TlsSetting.Certificate, PathOrNone, IsPathOrEmpty),
-        Key = reader.Text(TlsSetting.Key, PathOrNone, IsPathOrEmpty),
-        PasswordFile = reader.Text(TlsSetting.PasswordFile, PathOrNone, IsPathOrEmpty),
+        Certificate = reader.FilePath(TlsSetting.Certificate, PathOrNone, IsPathOrEmpty),
+        Key = reader.FilePath(TlsSetting.Key, PathOrNone, IsPathOrEmpty),
+        PasswordFile = reader.FilePath(TlsSetting.PasswordFile, PathOrNone, IsPathOrEmpty),
         ClientCertificates = ClientCertificateDemand.Off,
         ClientAuthorities = "",
     };

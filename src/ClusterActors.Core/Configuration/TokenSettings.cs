@@ -24,7 +24,7 @@ internal sealed record TokenSettings
     /// <summary>The required <c>iss</c> claim. If empty, any issuer is accepted. Key <c>issuer</c>.</summary>
     public required string Issuer { get; init; }
 
-    /// <summary>The first accepted audience. If there is none, any audience is accepted. Key <c>audience</c>.</summary>
+    /// <summary>The first accepted audience. A worker with keys has one. Key <c>audience</c>.</summary>
     public required string Audience { get; init; }
 
     /// <summary>The other accepted audiences, if <c>audience</c> is a list.</summary>
@@ -53,7 +53,7 @@ internal sealed record TokenSettings
 
     internal static TokenSettings Read(SettingsReader reader)
     {
-        var keys = reader.Text(KeysKey, "the path of a file, a URL, or empty", HasNoControls);
+        var keys = reader.FilePath(KeysKey, "the path of a file, a URL, or empty", HasNoControls, static text => KeyLocation.IsUrl(text) ? -1 : 0);
         var issuer = reader.Text(IssuerKey, "a string, or empty", HasNoControls);
         var audiences = reader.WholeList<string>(AudienceKey, "a string, a list of strings, or empty", ParseAudiences);
         var settings = reader.Complete(new TokenSettings
@@ -75,11 +75,18 @@ internal sealed record TokenSettings
         return settings;
     }
 
-    /// <summary>Refuses an issuer or an audience without keys. Only workers check tokens, so a manager may share such settings.</summary>
+    /// <summary>Refuses half of the settings. Only workers check tokens, so a manager may share such settings.</summary>
     internal void CheckForWorker(SettingsReader reader)
     {
         if (Keys.Length == 0 && (Issuer.Length > 0 || !Audiences.IsEmpty))
             reader.Refuse(KeysKey, "no token is checked without keys", $"{KeysForm}, or else neither issuer nor audience", IssuerKey, AudienceKey);
+        if (FileKeys is { Keys.IsEmpty: false } && Audiences.IsEmpty)
+        {
+            reader.Refuse(
+                AudienceKey,
+                "it must be set with keys, because an issuer signs the tokens of all its applications with the same keys",
+                "the aud claim of your tokens, or a list of several");
+        }
     }
 
     /// <summary>The lines for <c>check-config</c>.</summary>
@@ -100,8 +107,6 @@ internal sealed record TokenSettings
             yield return $"A token key in {Keys} is not used: {problem}.";
         if (Issuer.Length == 0)
             yield return "tokens.issuer is not set, so tokens of every issuer that shares these keys are accepted. Set it to the iss claim of your tokens.";
-        if (Audiences.IsEmpty)
-            yield return "tokens.audience is not set, so tokens that were issued for other applications are accepted. Set it to the aud claim of your tokens.";
         if (AdditionalAudiences.IsEmpty && Audience.Contains(',', StringComparison.Ordinal))
             yield return $"tokens.audience is the single audience \"{Audience}\". To accept several, write a list in brackets.";
         if (KeyLocation.IsUrl(Keys) && Uri.TryCreate(Keys, UriKind.Absolute, out var url) && !KeyLocation.IsAllowed(url, allowHttp: false))

@@ -90,8 +90,8 @@ internal sealed record WorkerSettings
         KeepChanges = reader.OnOff("keepChanges"),
         HoldBackgroundWork = reader.OnOff("holdBackgroundWork"),
         MaxClientCount = reader.Integer("maxClientCount", 1, 1_000_000),
-        Handler = BuiltInOr(reader.Text(
-            "handler", "data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler)),
+        Handler = BuiltInOr(reader.FilePath(
+            "handler", "data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler, IndexOfAssemblyFile)),
         PageFile = reader.Page("page"),
         PageManagers = reader.List<HostAndPort>("pageManagers", "a list of host:port, IPv6 as [::1]:9090", SettingParsers.Address),
         Execution = reader.Choice("execution", ("auto", HandlerExecution.Auto), ("threads", HandlerExecution.Threads)),
@@ -102,6 +102,11 @@ internal sealed record WorkerSettings
 
     private static string BuiltInOr(string handler) =>
         BuiltInHandlers.FirstOrDefault(name => name.Equals(handler, StringComparison.OrdinalIgnoreCase)) ?? handler;
+
+    private static int IndexOfAssemblyFile(string handler) =>
+        handler.Split(',', 2) is [_, var assembly] && assembly.TrimEnd().EndsWith(".dll", StringComparison.OrdinalIgnoreCase)
+            ? handler.Length - assembly.TrimStart().Length
+            : -1;
 
     private static bool IsHandler(string handler) =>
         BuiltInHandlers.Contains(handler, StringComparer.OrdinalIgnoreCase)

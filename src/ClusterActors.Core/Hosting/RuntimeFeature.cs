@@ -39,6 +39,8 @@ internal sealed class RuntimeFeature : INodeFeature
             node.Add(new WorkerAdditions());
         else if (stage == StartStage.Files && LocksAtStartup(node))
             Lock(node, NodeFolderLock.Acquire);
+        else if (stage == StartStage.Files && node.Settings is { RunsWorker: true, Worker.KeepChanges: true, PostgreSql.IsOn: false })
+            NodeFolderCheck.Run(node.Settings);
         else if (stage == StartStage.Transport)
             StartLoops(node);
     }
@@ -47,26 +49,12 @@ internal sealed class RuntimeFeature : INodeFeature
     {
         if (node.Find<NodeFolderLock>() is not null)
             return true;
-        CheckIsNew(node.Settings);
+        NodeFolderCheck.Run(node.Settings);
         if (acquire(node.Settings.DataDirectory, node.Settings.Node, node.System.Log) is not { } held)
             return false;
         node.System.RegisterOnTermination(node.Add(held).Dispose);
+        NodeFolderCheck.RecordPorts(node.Settings, node.System.Log);
         return true;
-    }
-
-    /// <summary>A node must neither take the folder of a node that is only stopped, nor start empty beside its own.</summary>
-    private static void CheckIsNew(NodeSettings settings)
-    {
-        var directory = settings.DataDirectory;
-        if (NodeFolder.Exists(directory, settings.Node))
-            return;
-        string[] unused = [.. settings.DoubtfulNodes.Where(other => NodeFolder.HasData(directory, other) && !NodeFolderLock.IsHeld(directory, other))];
-        if (unused.Length > 0)
-        {
-            throw new StartupException(
-                $"{Path.GetFullPath(directory)} (dataDirectory) has data of {string.Join(", ", unused)}, which may be this node's from before "
-                    + $"its machine name or port changed. Set node to the id whose data it should use, or to {settings.Node} if it is a new node.");
-        }
     }
 
     private static void StartLoops(NodeContext node)

@@ -39,7 +39,7 @@ internal sealed class FleetStoreFeature : INodeFeature
         if (stage == StartStage.Create)
             CreateRouter(node);
         else if (stage == StartStage.Files && OpensPartitions(node))
-            PartitionFiles.CheckAccess(NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, PartitionFiles.Folder));
+            CheckFiles(node.Settings);
         else if (stage == StartStage.Stores && node.Handler is not null)
             StartStore(node);
         else if (stage == StartStage.Services && node.FindActor<LeadershipActor>() is { } leadership)
@@ -49,6 +49,13 @@ internal sealed class FleetStoreFeature : INodeFeature
     // A standalone node opens them only if it uses the store. A first use after this stage is refused until the files can be read.
     private static bool OpensPartitions(NodeContext node) =>
         node.Handler is not null && !node.Settings.PostgreSql.IsOn && (node.Settings.ClustersSwitch || node.Get<StoreRouter>().Partitions.IsUsed);
+
+    // A standalone node locks its folder only at the first call, but a wrong folder must already fail its start.
+    private static void CheckFiles(NodeSettings settings)
+    {
+        NodeFolderCheck.Run(settings);
+        PartitionFiles.CheckAccess(NodeFolder.PathOf(settings.DataDirectory, settings.Node, PartitionFiles.Folder));
+    }
 
     private static void CreateRouter(NodeContext node)
     {

@@ -114,8 +114,7 @@ internal sealed class TokenGate : IClientGate
             TryAllIssuerSigningKeys = true,
             ValidateIssuer = _settings.Issuer.Length > 0,
             ValidIssuer = _settings.Issuer,
-            ValidateAudience = !_audiences.IsEmpty,
-            AudienceValidator = (_, _, _) => _audiences.IsEmpty || AudiencesOf(token).Any(IsAccepted),
+            AudienceValidator = (_, _, _) => AudiencesOf(token).Any(IsAccepted),
             ClockSkew = Skew,
         });
 

@@ -155,7 +155,8 @@ internal static class DevCommand
             var orphaned = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
             new Thread(() => orphaned.SetResult(Console.OpenStandardInput().ReadByte() < 0)) { IsBackground = true }.Start();
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            var run = NodeRunner.RunAsync(new RunOptions(null, parsed.GetValue(set) ?? []) { Handler = DevChatHandler.For }, stop.Token);
+            var run = NodeRunner.RunAsync(
+                new RunOptions(null, parsed.GetValue(set) ?? []) { Handler = DevChatHandler.For, ToleratesEnvironment = true }, stop.Token);
             await Task.WhenAny(run, orphaned.Task);
             await stop.CancelAsync();
             var exitCode = await run;

@@ -45,7 +45,7 @@ internal static class HealthCommand
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         try
         {
-            var settings = options.Load().Settings;
+            var settings = (options with { ToleratesEnvironment = true }).Load().Settings;
             limit.CancelAfter(Timeout);
             if (settings.Http is { Enabled: true, Port: > 0 })
                 return await GetAsync(settings.Http, isLiveness ? "livez" : "readyz", limit.Token);

@@ -105,12 +105,20 @@ internal sealed record RunOptions(string? ConfigFile, IReadOnlyList<string> Sets
     /// <summary>Whether <c>--env</c> was given.</summary>
     public bool ReadsEnvironment { get; init; }
 
+    /// <summary>Whether variables such as <c>ClusterActors__port</c> are no error without <c>--env</c>.</summary>
+    public bool ToleratesEnvironment { get; init; }
+
     /// <summary>Creates a handler for each run of the node. Without one, the node uses the one that <c>worker.handler</c> names.</summary>
     public Func<NodeSettings, IBusinessHandler?>? Handler { get; init; }
 
     /// <exception cref="ConfigurationException">The configuration is invalid.</exception>
     public LoadedConfiguration Load() => ConfigurationLoader.Load(
-        ConfigFile, Sets, Environment.GetEnvironmentVariable, MachineNames.Own, ReadsEnvironment ? EnvironmentSettings.OfThisProcess() : null);
+        ConfigFile,
+        Sets,
+        Environment.GetEnvironmentVariable,
+        MachineNames.Own,
+        ToleratesEnvironment && !ReadsEnvironment ? null : EnvironmentSettings.OfThisProcess(),
+        ReadsEnvironment);
 }
 
 /// <summary>The exit codes of the process (docs/reference/errors.md).</summary>

@@ -47,11 +47,21 @@ public sealed class TokenSettingsSpecs
         using var issuer = new TokenIssuer("good");
         var path = files.Write("jwks.json", TokenIssuer.KeySet(issuer.WebKey, """{"kty":"oct","kid":"shared"}"""));
 
-        await using var node = await TestNode.StartAsync($"clustersSwitch = 0, tokens.keys = \"{path}\"");
+        await using var node = await TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{path}\", audience = shop }}");
 
         await node.HasLoggedAsync("is not used: key \"shared\" is damaged, incomplete, or neither an RSA key");
         await node.HasLoggedAsync("tokens.issuer is not set");
-        await node.HasLoggedAsync("tokens.audience is not set");
+    }
+
+    [Fact]
+    public void A_worker_with_a_key_file_needs_an_audience()
+    {
+        using var files = new TemporaryFiles();
+        using var issuer = new TokenIssuer("good");
+        var keys = $"tokens.keys={files.Write("keys.pem", issuer.Pem)}";
+
+        Assert.Equal("clusterActors.tokens.audience", Assert.Single(Loading.Errors(() => Loading.Sets(keys))).Key);
+        Assert.Empty(Loading.Sets(keys, "clustersRole=2").Tokens.Audiences);
     }
 
     private static NodeSettings Read(string hocon) => Loading.Text($"clusterActors {{ clustersSwitch = 0, tokens {{ {hocon} }} }}").Settings;

@@ -96,7 +96,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public async Task The_token_example_reports_the_refusal_and_exits()
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");
-        await using var node = await StartNodeAsync(RequireTokens);
+        await using var node = await StartNodeAsync(RequireTokens, TestToken.AudienceSetting);
 
         var (exitCode, output) = await Tools.RunNodeAsync(_files.Root, WriteNpmExample(4, "example.mjs", node));
 
@@ -108,7 +108,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     public async Task A_browser_learns_that_its_token_was_rejected_and_connects_with_a_new_one()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
-        await using var node = await StartNodeAsync(RequireTokens, "security.allowedOrigins=[null]");
+        await using var node = await StartNodeAsync(RequireTokens, TestToken.AudienceSetting, "security.allowedOrigins=[null]");
         var page = _files.Write("token.html", $$"""
             <script src="node_modules/clusteractors/clusteractors.js"></script>
             <script>
@@ -155,7 +155,7 @@ public sealed partial class ClientReadmeSpecs : IDisposable
     [Fact]
     public async Task The_csharp_client_learns_that_its_token_was_rejected()
     {
-        await using var node = await StartNodeAsync(RequireTokens);
+        await using var node = await StartNodeAsync(RequireTokens, TestToken.AudienceSetting);
         await using var managers = new ManagerClient([node.Manager]);
         var client = new FleetClient(managers, new ClientSettings { Token = _ => ValueTask.FromResult("expired") });
         using var limit = new CancellationTokenSource(Eventually.Limit);

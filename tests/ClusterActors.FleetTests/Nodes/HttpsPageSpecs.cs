@@ -35,6 +35,7 @@ public sealed class HttpsPageSpecs : IDisposable
             "worker.handler=chat",
             "worker.page=on",
             $"worker.pageManagers=[\"localhost:{manager.BusinessPorts[0]}\"]",
+            TestToken.AudienceSetting,
             $"tokens.keys=\"{_files.Write("issuer.pem", _issuer.ExportSubjectPublicKeyInfoPem())}\"",
         ];
         await using var first = await NodeProcess.RunWorkerAsync("first", [manager.ClusterPort], chat);
@@ -73,6 +74,7 @@ public sealed class HttpsPageSpecs : IDisposable
             "worker.page=on",
             $"worker.pageManagers=[\"localhost:{port}\"]",
             $"publicAddress=\"wss://localhost:{port}/worker/\"",
+            TestToken.AudienceSetting,
             $"tokens.keys=\"{_files.Write("issuer.pem", _issuer.ExportSubjectPublicKeyInfoPem())}\"");
         await Fleet.SeesAsync(manager.Manager, "worker", ServerState.Up);
         using var proxy = program == "nginx"

@@ -60,7 +60,7 @@ public sealed class PublicAddressSpecs : IAsyncLifetime
         using var files = new TemporaryFiles();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var file = files.Write("keys.pem", key.ExportSubjectPublicKeyInfoPem());
-        await using var worker = await StartAsync([$"tokens.keys=\"{file}\"", .. address.Length == 0 ? (string[])[] : [address]]);
+        await using var worker = await StartAsync([$"tokens.keys=\"{file}\"", TestToken.AudienceSetting, .. address.Length == 0 ? (string[])[] : [address]]);
         await using var managers = new ManagerClient([_manager.Manager]);
 
         var failure = await Assert.ThrowsAsync<WorkerUnreachableException>(() => new FleetClient(managers).ConnectAsync());

@@ -170,7 +170,7 @@ public sealed class ReloadSpecs(ReloadSpecs.Nodes nodes) : IClassFixture<ReloadS
 
         foreach (var (key, other, name) in new[] { (first, second, "first.pem"), (second, first, "second.pem") })
         {
-            nodes.Configure("tokens", $"tokens.keys = \"{nodes.Files.Write(name, key.ExportSubjectPublicKeyInfoPem())}\"");
+            nodes.Configure("tokens", $"{TestToken.AudienceSetting}, tokens.keys = \"{nodes.Files.Write(name, key.ExportSubjectPublicKeyInfoPem())}\"");
             await ReloadAsync(node.Manager.ToString());
             Assert.Equal(HttpStatusCode.SwitchingProtocols, await ConnectAsync(node, "Authorization", $"Bearer {TestToken.Of("ann", key)}"));
             Assert.Equal(HttpStatusCode.Unauthorized, await ConnectAsync(node, "Authorization", $"Bearer {TestToken.Of("ann", other)}"));

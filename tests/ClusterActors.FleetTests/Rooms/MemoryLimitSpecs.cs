@@ -68,7 +68,9 @@ public sealed class MemoryLimitSpecs : IDisposable
     {
         var program = Programs.Published(Application);
         return NodeProcess.RunToolAsync(
-            "sh", _folder.Path, [.. cgroup.Shell, "dotnet", program, "--urls=http://127.0.0.1:0", "--Rooms:CallTimeout=00:02:00", .. arguments]);
+            "sh",
+            _folder.Path,
+            [.. cgroup.Shell, "dotnet", program, "--urls=http://127.0.0.1:0", "--Rooms:CallTimeout=00:02:00", NodeProcess.OfHost($"dataDirectory={_folder.Path}/data"), .. arguments]);
     }
 
     private async Task WriteAndCheckAsync(NodeProcess app)

@@ -246,7 +246,7 @@ public class ConfigurationLoaderSpecs
             var text = "# 我的服务器\nclusterActors {\n dataDirectory = 数据\n}\n".ReplaceLineEndings(lineEnd) + fileEnd;
             System.IO.File.WriteAllText(file, text, System.Text.Encoding.GetEncoding(encoding));
 
-            Assert.Equal("数据", Loading.File(file, []).Settings.DataDirectory);
+            Assert.Equal(Path.Combine(files.Root, "数据"), Loading.File(file, []).Settings.DataDirectory);
         }
     }
 

@@ -11,6 +11,24 @@ public class EnvironmentSettingsSpecs
         file, sets, _ => null, "box", variables.Split(' ').Select(pair => pair.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[1])).Settings;
 
     [Fact]
+    public void Without_the_option_a_variable_is_refused_unless_it_is_empty_or_the_file_reads_it()
+    {
+        using var files = new TemporaryFiles();
+        var file = files.Write("node.hocon", "clusterActors.node = ${ClusterActors__node}");
+        Dictionary<string, string> variables = new()
+        {
+            ["ClusterActors__tokens__keys"] = "keys.pem",
+            ["ClusterActors__node"] = "one",
+            ["ClusterActors__host"] = "",
+            ["CLUSTERACTORS_SECRET_FILE"] = "fleet.secret",
+        };
+
+        var error = Assert.Single(Loading.Errors(() => ConfigurationLoader.Load(file, [], variables.GetValueOrDefault, "box", variables, readsVariables: false)));
+
+        Assert.StartsWith("environment variable ClusterActors__tokens__keys: it is read only with the option --env", error.Sentence, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_variable_overrides_the_file_and_set_overrides_the_variable()
     {
         using var files = new TemporaryFiles();

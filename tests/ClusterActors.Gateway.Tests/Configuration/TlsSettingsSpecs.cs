@@ -83,6 +83,16 @@ public sealed class TlsSettingsSpecs : IDisposable
     }
 
     [Fact]
+    public void Authorities_that_no_port_uses_are_refused_unless_client_certificates_are_turned_off()
+    {
+        var (own, authorities) = ($"certificate = \"{_whole}\"", $"clientAuthorities = \"{_authorities}\"");
+
+        Assert.Contains($"tls.clientAuthorities = {_authorities}: no client is asked", Mistake($"{own}, {authorities}"), StringComparison.Ordinal);
+        Assert.Contains("tls.ports.1.clientAuthorities = ", Mistake($"{own}, ports.1 {{ {authorities} }}"), StringComparison.Ordinal);
+        Assert.Equal(ClientCertificateDemand.Off, Read($"{own}, {authorities}, clientCertificates = off").Common!.ClientCertificates);
+    }
+
+    [Fact]
     public void The_summary_names_the_certificate_and_the_ports_without_TLS()
     {
         var lines = ConfigurationSummary.Describe(Loading.Text($$"""clusterActors.tls { certificate = "{{_certificate}}", key = "{{_key}}", ports { 9090 = off } }""").Settings);

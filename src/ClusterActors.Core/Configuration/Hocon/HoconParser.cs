@@ -21,8 +21,8 @@ internal sealed record HoconContext(
 /// Akka's parser, the only available library, is not used for files. It silently accepts a missing brace or quote, loses the
 /// previous value at <c>+=</c>, loops forever on an unclosed list and on <c>a = ${a} [2]</c>, ignores environment variables,
 /// and reports no line numbers.
-/// This parser differs from the HOCON specification in three ways. A colon in a value needs no quotes. An included file must
-/// exist and is always relative to the including file. An empty environment variable counts as unset.
+/// This parser differs from the HOCON specification in four ways. A colon in a value needs no quotes. An included file must
+/// exist and is always relative to the including file. An empty environment variable counts as unset. A value cannot begin with a single quote.
 /// </remarks>
 internal sealed class HoconParser
 {
@@ -217,6 +217,12 @@ internal sealed class HoconParser
     {
         _cursor.SkipBlanks();
         var origin = _cursor.Here;
+        if (_cursor.Current == '\'')
+        {
+            var owner = path.IsEmpty ? "" : $" of {SettingText.Short(string.Join('.', path))}";
+            throw _cursor.Error($"single quotes would be a part of the value{owner}; write double quotes");
+        }
+
         var pieces = ImmutableArray.CreateBuilder<HoconNode>(1);
         while (!EndsValue(inList))
         {

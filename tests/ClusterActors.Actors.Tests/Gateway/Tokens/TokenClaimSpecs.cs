@@ -101,7 +101,7 @@ public sealed class TokenClaimSpecs : IDisposable
         ("\"client_id\":\"other\"", 401),
         ("\"client_id\":[\"shop\"]", 401),
         ("\"aud\":\"other\",\"client_id\":\"shop\"", 401), // our client's token for another API
-        ("", 401));
+        ("\"client_id\":null", 401));
 
     [Fact]
     public async Task Extreme_dates_are_accepted_or_refused_but_never_fail() => await AssertStatusesAsync(
@@ -172,5 +172,5 @@ public sealed class TokenClaimSpecs : IDisposable
     }
 
     private Task<TestNode> StartAsync(string keys, string settings = "", IBusinessHandler? handler = null) =>
-        TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{_files.Write("keys", keys)}\", {settings} }}", handler);
+        TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{_files.Write("keys", keys)}\", audience = shop, {settings} }}", handler);
 }

@@ -29,14 +29,15 @@ internal sealed class TokenIssuer(string id, AsymmetricAlgorithm? key = null) : 
         return int.Parse((await client.ReadHeadAsync()).Split(' ')[1], provider: null);
     }
 
-    /// <summary>A token for "ann" that expires in 2100.</summary>
+    /// <summary>A token for "ann" that expires in 2100. It is for "shop", unless its claims name an audience or a client.</summary>
     /// <param name="claims">Further JSON members of the payload. They override the defaults.</param>
     /// <param name="header">Further JSON members of the header.</param>
     public string Token(string claims = "", string header = "")
     {
         var bits = Key is RSA ? 256 : Key.KeySize == 521 ? 512 : Key.KeySize;
+        var audience = claims.Contains("\"aud\"", StringComparison.Ordinal) || claims.Contains("client_id", StringComparison.Ordinal) ? "" : ",\"aud\":\"shop\"";
         var hash = new HashAlgorithmName($"SHA{bits}");
-        var signed = $"{Part($"\"alg\":\"{(Key is RSA ? "RS" : "ES")}{bits}\",\"kid\":\"{id}\"", header)}.{Part("\"sub\":\"ann\",\"exp\":4102444800", claims)}";
+        var signed = $"{Part($"\"alg\":\"{(Key is RSA ? "RS" : "ES")}{bits}\",\"kid\":\"{id}\"", header)}.{Part("\"sub\":\"ann\",\"exp\":4102444800" + audience, claims)}";
         var bytes = Encoding.ASCII.GetBytes(signed);
         return $"{signed}.{Base64Url.EncodeToString(Key is RSA rsa ? rsa.SignData(bytes, hash, RSASignaturePadding.Pkcs1) : ((ECDsa)Key).SignData(bytes, hash))}";
     }

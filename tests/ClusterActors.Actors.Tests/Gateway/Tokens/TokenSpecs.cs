@@ -40,7 +40,7 @@ public sealed class TokenSpecs : IDisposable
     public async Task A_token_cookie_is_accepted_only_from_the_same_host_or_a_listed_origin(string origin, string status)
     {
         await using var node = await TestNode.StartAsync(
-            $"clustersSwitch = 0, bind = any, security.allowedOrigins = [\"null\", \"*\", \"https://chat.example.com\"], tokens {{ keys = \"{_files.Write("keys", Pem())}\", cookie = session }}");
+            $"clustersSwitch = 0, bind = any, security.allowedOrigins = [\"null\", \"*\", \"https://chat.example.com\"], tokens {{ keys = \"{_files.Write("keys", Pem())}\", audience = chat, cookie = session }}");
 
         Assert.StartsWith($"HTTP/1.1 {status} ", await OpenAsync(node, "/", $"Origin: {origin}\r\nCookie: session={Token()}\r\n"), StringComparison.Ordinal);
     }
@@ -117,7 +117,7 @@ public sealed class TokenSpecs : IDisposable
     private string Pem() => _key.ExportSubjectPublicKeyInfoPem() + "\n";
 
     private Task<TestNode> StartAsync(string keys, string more = "") =>
-        TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{_files.Write("keys", keys)}\", cookie = session, {more} }}");
+        TestNode.StartAsync($"clustersSwitch = 0, tokens {{ keys = \"{_files.Write("keys", keys)}\", audience = chat, cookie = session, {more} }}");
 
     private string Token(ECDsa? key = null, TimeSpan? lives = null, string issuer = "https://login.example.com", string audience = "chat") =>
         Token(new ECDsaSecurityKey(key ?? _key), SecurityAlgorithms.EcdsaSha256, lives, issuer, audience);
