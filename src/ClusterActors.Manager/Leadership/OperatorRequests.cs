@@ -134,7 +134,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         }
         else if (_handover is { } open)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, $"a handover to {open.Handover.Node} is already in progress; wait for its result"));
+            Answer(asker, Reply.Failed(FailureCode.Conflict, $"a handover to {open.Handover.Node} is already in progress; wait for its result"));
         }
         else if (Find(node, newest) is { } target)
         {
@@ -170,7 +170,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (state.LeaderState is not { } leaderState)
         {
-            End(Reply.Failed(FailureCode.Internal, $"this server lost leadership before it could hand over to {handover.Node}"));
+            End(Reply.Failed(FailureCode.Conflict, $"this server lost leadership before it could hand over to {handover.Node}"));
             return;
         }
 
@@ -178,21 +178,21 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
         _refusal = null;
         submit(new LeadershipInput.HandOver(handover.Target));
         if (_refusal is { } reason)
-            End(Reply.Failed(FailureCode.Internal, reason));
+            End(Reply.Failed(FailureCode.Conflict, reason));
     }
 
     private void StartElection(IActorRef asker, LeadershipSnapshot newest, TimeSpan now)
     {
         if (_takeOver is not null)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, $"{newest.Node} is already taking over; wait for the result"));
+            Answer(asker, Reply.Failed(FailureCode.Conflict, $"{newest.Node} is already taking over; wait for the result"));
             return;
         }
 
         _refusal = null;
         submit(LeadershipInput.TakeOver.Instance);
         if (_refusal is { } reason)
-            Answer(asker, Reply.Failed(FailureCode.Internal, reason));
+            Answer(asker, Reply.Failed(FailureCode.Conflict, reason));
         else
             _takeOver = new TakeOver(asker, now);
     }
@@ -229,7 +229,7 @@ internal sealed class OperatorRequests(ILoggingAdapter log, LogThrottle throttle
     {
         if (_operation is not null)
         {
-            Answer(asker, Reply.Failed(FailureCode.Internal, "another request to this voter is in progress; wait for its result"));
+            Answer(asker, Reply.Failed(FailureCode.Conflict, "another request to this voter is in progress; wait for its result"));
             return;
         }
 
@@ -325,7 +325,7 @@ internal sealed record Handover(string Node, string Target, TimeSpan Since, Time
         {
             return leader.Node == Target
                 ? Done(Node, Target, leader.Epoch, now - Since)
-                : Reply.Failed(FailureCode.Internal, $"{newest.NodeOf(leader.Node)} took over instead of {Node}");
+                : Reply.Failed(FailureCode.Conflict, $"{newest.NodeOf(leader.Node)} took over instead of {Node}");
         }
 
         return now < Until

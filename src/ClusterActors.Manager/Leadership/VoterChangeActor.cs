@@ -118,7 +118,7 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
             request.Adds ? "add" : "remove", Wording.Name(request.Node), Wording.Name(request.By ?? "anonymous"), query.From);
         if (_change is not null)
         {
-            Answer(Sender, Reply.Failed(FailureCode.Internal, "another change of the voters is in progress; wait for its result"));
+            Answer(Sender, Reply.Failed(FailureCode.Conflict, "another change of the voters is in progress; wait for its result"));
         }
         else if (VoterChanges.AddressOf(request.Node, newest) is { } address)
         {

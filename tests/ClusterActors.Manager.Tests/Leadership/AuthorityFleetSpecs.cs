@@ -239,6 +239,7 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
         var first = node.MoveAsync(node);
         var second = await node.MoveAsync(node);
 
+        Assert.Equal("conflict", second.Code);
         Assert.Contains("is already taking over; wait for the result", second.Msg, StringComparison.Ordinal);
         Assert.Contains("was not elected", (await OutcomeAsync(first)).Msg, StringComparison.Ordinal);
         Assert.Contains("was not elected", (await OutcomeAsync(node.MoveAsync(node))).Msg, StringComparison.Ordinal);

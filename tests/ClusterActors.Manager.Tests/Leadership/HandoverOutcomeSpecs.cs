@@ -67,7 +67,7 @@ public class HandoverOutcomeSpecs
     {
         var reply = Released.Outcome(Knowing("m9:1", 5), Start)!;
 
-        Assert.Equal(("internal", "m9:1 took over instead of n2"), (reply.Code, reply.Msg));
+        Assert.Equal(("conflict", "m9:1 took over instead of n2"), (reply.Code, reply.Msg));
     }
 
     [Fact]
