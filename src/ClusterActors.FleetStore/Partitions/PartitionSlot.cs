@@ -52,6 +52,9 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     private IActorRef? _primary;
     private Role _role;
     private Ownership? _ownership;
+
+    // The entry with which the primary's store has last served; null if it is fenced, demoted or was about to need a replica.
+    private Ownership? _unchallenged;
     private IActorRef? _replica;
     private ReplicaPulse _pulse = new();
     private bool _isReleased;
@@ -84,11 +87,20 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     private TimeSpan Now => options.Stores.Clock.GetElapsedTime(0);
 
     /// <summary>Opens the replica on the disk. The primary's store is opened when the table is followed.</summary>
-    public void Open()
+    /// <returns>The entry in the primary's store, which can be newer than that of the saved table; null if there is none.</returns>
+    public Ownership? Open()
     {
         _mustOpen = options.Stores.Rules.IsStandalone || _primaryPlace.Exists;
         OpenReplica();
+        if (engine.Find(_primaryPlace.Name) is not { } store || StoreFile.Parse(store.Log.Metadata) is not { Set: { } set, Term.Ownership: > 0 } file)
+            return null;
+        var entry = new Ownership(file.Term.Ownership, new ReplicaId(options.Stores.Node, file.Store), set);
+        _unchallenged = file is { MayResume: true, Next: null or { Needed: 0 } } ? entry : null;
+        return entry;
     }
+
+    /// <summary>Whether an entry says that this worker serves without replicas, and its store does not confirm that (rule B14).</summary>
+    public bool Doubts(Ownership entry) => entry.Set.Needed == 0 && entry.Primary.Node == options.Stores.Node && entry.Rank != _unchallenged?.Rank;
 
     /// <summary>Stops both actors for good, and keeps their files.</summary>
     public void Close()
@@ -103,7 +115,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     }
 
     /// <summary>Passes the planner's choice of replicas to the primary, and starts a takeover if it is ordered.</summary>
-    public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, Redundancy redundancy, OriginView? status)
+    /// <remarks>The orders of a saved table are history, and would meet an empty register if the voters have lost theirs.</remarks>
+    public void Follow(PartitionRow row, ImmutableArray<BackupPeer> peers, Redundancy redundancy, OriginView? status, bool isFromLeader)
     {
         _space.StopsPuts = row.IsFull && options.NeedsTwoDisks(redundancy);
 
@@ -121,7 +134,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
         // A former primary must not meet a register that has gone back to its time.
         if (row.IsRecovering || _isClosed)
             return;
-        var isOrdered = row.Successor == options.Stores.Node;
+        var isOrdered = isFromLeader && row.Successor == options.Stores.Node;
         if (_primary is not null && status is { State: OriginState.Broken } && row.Primary != options.Stores.Node)
             StopPrimary();
         else if (_mustOpen)
@@ -190,6 +203,8 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
     /// <summary>Handles a message from or about one of the two actors.</summary>
     public void Handle(object message)
     {
+        if (message is PrimaryEvents.Fenced or PrimaryEvents.Replaced or PrimaryEvents.Lost)
+            _unchallenged = null;
         switch (message)
         {
             case PrimaryEvents.Promoted or PrimaryEvents.Registered or PrimaryEvents.Fenced or PrimaryEvents.Closed when _role == Role.Stopping:
@@ -200,6 +215,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             case PrimaryEvents.Registered registered:
                 _role = _role == Role.Fenced ? _role : Role.Registered;
                 _ownership = registered.Ownership;
+                _unchallenged = _role == Role.Registered ? _ownership : null;
                 Release();
                 break;
             case PrimaryEvents.Fenced:

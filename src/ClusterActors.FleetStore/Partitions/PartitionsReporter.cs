@@ -20,13 +20,18 @@ internal sealed class PartitionsReporter(PartitionsOptions options, PartitionFil
         var statuses = options.Partitions.StatusByNumber();
         var free = slots.Length > 0 ? FreeBytes() : null;
         SetFull(free);
-        var claims = registers.ClaimsFor(state.Table);
+        RegisterClaim[] claims =
+        [
+            .. registers.ClaimsFor(state.Table)
+                .Select(claim => claim with { IsDoubted = slots.ElementAtOrDefault(claim.Partition)?.Doubts(claim.Entry) == true }),
+        ];
         var isStalled = options.Stores.Origins.Disk.Stall is not null;
         string[] unreachable = [.. options.Partitions.Unreachable.Where(peer => Now - peer.Value >= options.Planner.CutAfter).Select(peer => peer.Key)];
         return new PartitionsReport(options.Stores.Node, address)
         {
             Store = state.Saved?.Store,
             Wants = isStoreWanted && state.Saved is null ? options.Count : 0,
+            NeedsTable = options.Stores.Rules.IsSoleVoter && options.Partitions.IsUsed,
             IsLeaving = intent != WorkerIntent.Staying,
             IsStopping = intent == WorkerIntent.Stopping,
             Grows = options.Grows,

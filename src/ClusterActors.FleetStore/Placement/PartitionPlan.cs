@@ -59,7 +59,7 @@ internal sealed record PartitionPlan(ImmutableArray<PartitionRow> Rows, Immutabl
     private static PartitionStatus RecoveringStatus(PartitionDraft draft, RegisterRecovery recovery, string[] eligible) => new(
         draft.Number, OriginState.Waiting)
     {
-        Why = recovery.Awaited(draft.Number) is { Length: > 0 } awaited
+        Why = (recovery.AwaitsStranger(draft.Number) ? ["the other workers"] : recovery.Awaited(draft.Number)) is { Length: > 0 } awaited
             ? $"the managers have lost its register, and absent workers may have newer data; start {string.Join(" or ", awaited)}, "
                 + $"or {AcceptLoss(draft, eligible.FirstOrDefault())}"
             : "the managers have lost its register, which is being restored from the workers",

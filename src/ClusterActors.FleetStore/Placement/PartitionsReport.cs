@@ -17,6 +17,10 @@ internal sealed record PartitionsReport(string Node, string Address)
     /// <summary>If a caller is waiting for a store that does not exist yet, the number of partitions to create; otherwise 0.</summary>
     public int Wants { get; init; }
 
+    /// <summary>Whether it is not ready before the leader has sent a table, because its code uses the store. Only the only voter sets it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool NeedsTable { get; init; }
+
     /// <summary>Whether it is stopping or being decommissioned, or must hold no partitions.</summary>
     public bool IsLeaving { get; init; }
 
@@ -105,7 +109,12 @@ internal sealed record PrimaryReport(int Partition, OriginState State)
 }
 
 /// <summary>The newest entry of a partition's register that a worker knows.</summary>
-internal sealed record RegisterClaim(int Partition, Ownership Entry);
+internal sealed record RegisterClaim(int Partition, Ownership Entry)
+{
+    /// <summary>Whether the entry names this worker as a primary that needs no replica, but its store shows that it may have a successor.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDoubted { get; init; }
+}
 
 /// <summary>The state of a partition at a replica.</summary>
 /// <param name="Partition">The partition.</param>

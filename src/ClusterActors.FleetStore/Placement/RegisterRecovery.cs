@@ -30,14 +30,17 @@ internal sealed class RegisterRecovery
 
     /// <summary>
     /// Returns the absent workers that may know a newer entry than the others. None is awaited once more than half of the workers
-    /// with partitions agree. A worker with an empty or older disk therefore does not count.
+    /// with partitions agree. A worker with an empty or older disk therefore does not count. All are awaited for a doubted entry.
     /// </summary>
     public string[] Awaited(int partition)
     {
-        string[] named = [.. _live.Where(worker => worker.Claims.Count > 0).SelectMany(worker => worker.Report.Named ?? []).Distinct()];
+        var named = Named();
         var agreeing = named.Count(node => _facts.IsLive(node) && _facts.Workers[node].RankOf(partition) == _known[partition]);
-        return agreeing * 2 > named.Length ? [] : [.. named.Where(node => !_facts.IsLive(node))];
+        return agreeing * 2 > named.Length && !IsDoubted(partition) ? [] : [.. named.Where(node => !_facts.IsLive(node))];
     }
+
+    /// <summary>Whether the newest entry is doubted, and its primary is the only worker that any entry names. Its successor is then unknown.</summary>
+    public bool AwaitsStranger(int partition) => IsDoubted(partition) && Named().Length < 2;
 
     /// <summary>Returns the value to write to a register; null if there is none yet.</summary>
     public OriginRegister? Restore(int partition)
@@ -46,14 +49,19 @@ internal sealed class RegisterRecovery
             || _live.Select(worker => worker.Claims.GetValueOrDefault(partition)).FirstOrDefault(claim => claim?.Rank == _known[partition]) is not { } best)
             return null;
 
-        // A primary that still serves, or that needed no replica, cannot have been replaced.
+        // A primary that still serves cannot have been replaced. Nor can one that needed no replica, unless its store says otherwise.
         var register = _facts.Registers[partition];
         var isCurrent = _facts.IsLive(best.Primary.Node) && _facts.Workers[best.Primary.Node].RankOf(partition) == best.Rank
-            && (best.Set.Needed == 0 || _facts.PrimaryAt(best.Primary.Node, partition) is { IsServed: true });
-        if (isCurrent || Awaited(partition).Length == 0)
+            && ((best.Set.Needed == 0 && !IsDoubted(partition)) || _facts.PrimaryAt(best.Primary.Node, partition) is { IsServed: true });
+        if (isCurrent || (Awaited(partition).Length == 0 && !AwaitsStranger(partition)))
             return register.RestoredFrom(best);
 
         // Meanwhile a forced takeover must get a higher number.
         return register.Issued < best.Number ? register with { Issued = best.Number } : null;
     }
+
+    private string[] Named() => [.. _live.Where(worker => worker.Claims.Count > 0).SelectMany(worker => worker.Report.Named ?? []).Distinct()];
+
+    private bool IsDoubted(int partition) => _live.SelectMany(worker => worker.Report.Claims ?? [])
+        .Any(claim => claim.IsDoubted && claim.Partition == partition && claim.Entry.Rank == _known[partition]);
 }

@@ -33,6 +33,24 @@ public class RegisterRecoverySpecs
     public void A_primary_that_still_serves_restores_its_entry_alone() => Assert.Equal(
         Newer, new RegisterRecovery(Facts(OriginRegister.Empty, Report("w3", Newer) with { Primaries = [new PrimaryReport(0, OriginState.Serving)] })).Restore(0)?.Active);
 
+    [Theory]
+    [InlineData(false, "w1 w2 w3", "w1", null)]
+    [InlineData(true, "w1", "w1", "start the other workers")]
+    [InlineData(true, "w1 w2 w3", "w1 w2", "start w3")]
+    [InlineData(true, "w1 w2 w3", "w1 w2 w3", null)]
+    public void An_entry_without_replicas_that_its_primary_doubts_waits_for_every_worker(bool isDoubted, string named, string running, string? advice)
+    {
+        var alone = new Ownership(1, new ReplicaId("w1", "w1"), new ReplicaSet(1, 0, []));
+        var facts = Facts(OriginRegister.Empty, [.. running.Split(' ').Select(node => PlacementJson.ReadReport(PlacementJson.Write(Report(node, alone) with
+        {
+            Claims = [new RegisterClaim(0, alone) { IsDoubted = isDoubted && node == "w1" }],
+            Named = named.Split(' '),
+        })))]);
+
+        Assert.Equal(advice is null ? alone.Rank : null, new RegisterRecovery(facts).Restore(0)?.Active?.Rank);
+        Assert.Contains(advice ?? "lost its register", PartitionPlanner.Plan(facts, []).Statuses.Single().Why, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void No_failover_is_ordered_from_a_register_that_was_rolled_back()
     {
