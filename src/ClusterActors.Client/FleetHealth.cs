@@ -48,6 +48,8 @@ internal sealed record FleetHealth(IReadOnlyList<FleetServer> Servers, int? Voti
         List<FleetProblem> problems = [.. OfLeadership(view, voting), .. OfCapacity(servers), .. servers.SelectMany(server => OfServer(server, workers))];
         if (dataError is not null && HasLeader(view))
             problems.Add(new(Severity.Warning, $"The state of the data is unknown: {dataError.TrimEnd('.')}"));
+        if (data?.FoundingProblem is { } founding)
+            problems.Insert(0, new(Severity.Error, $"Nothing can be stored yet: {founding}"));
         if (data is not null)
             problems = [.. problems, .. OfData(data, problems)];
         return new(servers, voting, [.. problems.OrderByDescending(problem => problem.Level).ThenBy(problem => problem.Node is not null)]);
@@ -96,7 +98,7 @@ internal sealed record FleetHealth(IReadOnlyList<FleetServer> Servers, int? Voti
         { State: ServerState.Unreachable } => new(Severity.Error, "cannot be reached"),
         { State: ServerState.Late } => new(Severity.Warning, $"has not reported for {Duration(server.Reported?.LastReport ?? server.Voter?.Seen ?? 0)}"),
         { HasLeft: true } => new(Severity.Info, "has left"),
-        { HasLeft: false } => new(Severity.Error, "is lost: it was unreachable for too long"),
+        { HasLeft: false } => new(Severity.Error, $"is lost. If it will not return, run 'decommission {server.Node}'"),
         { State: ServerState.Gone } => new(Severity.Warning, "is gone"),
         { State: ServerState.Draining, Reported.Report: { } report } => new(Severity.Warning, report switch
         {

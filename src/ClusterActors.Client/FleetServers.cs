@@ -41,7 +41,7 @@ internal sealed record FleetServer(string Node, ServerState State, string? Addre
     };
 }
 
-/// <summary>Lists every server that the views mention, each once. Pure.</summary>
+/// <summary>Lists every server that the views mention, each once, except the lost workers that were decommissioned and hold no data. Pure.</summary>
 internal static class FleetServers
 {
     /// <summary>The silence after which a voter is late. Voters send their status once a second.</summary>
@@ -50,9 +50,11 @@ internal static class FleetServers
     /// <summary>Returns the servers, ordered by node id.</summary>
     public static IReadOnlyList<FleetServer> Of(ViewReply view, DataView? data)
     {
-        List<FleetServer> servers = [.. view.Nodes.Select(server => Of(server, view.Events))];
+        var dismissed = (data?.Dismissed ?? []).Except(HoldersOf(data)).ToHashSet(StringComparer.Ordinal);
+        bool Remains(FleetServer server) => !server.IsLost || !dismissed.Contains(server.Node);
+        List<FleetServer> servers = [.. view.Nodes.Select(server => Of(server, view.Events)).Where(Remains)];
         var listed = servers.Select(server => server.Node).ToHashSet(StringComparer.Ordinal);
-        var absent = Absent(view, data).ToList();
+        var absent = Absent(view, data).Where(Remains).ToList();
         var hasNamelessVoter = false;
         foreach (var voter in view.Voters)
         {
@@ -90,9 +92,11 @@ internal static class FleetServers
             _ => null,
         };
 
+    private static HashSet<string> HoldersOf(DataView? data) => (data?.Stores ?? []).SelectMany(store => store.Holders).ToHashSet(StringComparer.Ordinal);
+
     private static IEnumerable<FleetServer> Absent(ViewReply view, DataView? data)
     {
-        var holders = (data?.Stores ?? []).SelectMany(store => store.Holders).ToHashSet(StringComparer.Ordinal);
+        var holders = HoldersOf(data);
         var remembered = view.Missing.Select(server =>
             new FleetServer(server.Node, ServerState.Unreachable, server.Address) { IsOnlyRemembered = !holders.Contains(server.Node) });
         return remembered.Concat(

@@ -115,6 +115,16 @@ public sealed class ManagerClient : IAsyncDisposable
         return AskLeaderAsync(new InventoryRequest.Retire(origin, by), reply => reply, cancellation);
     }
 
+    /// <summary>Declares that a worker which is gone will not return (action 87). It requires operator access.</summary>
+    /// <inheritdoc cref="DataAsync" path="/exception"/>
+    internal Task DismissAsync(string node, string? by, CancellationToken cancellation) =>
+        AskLeaderAsync(new InventoryRequest.Dismiss(node, by), reply => reply, cancellation);
+
+    /// <summary>Declares that the fleet is new (action 88). It requires operator access.</summary>
+    /// <inheritdoc cref="DataAsync" path="/exception"/>
+    internal Task BootstrapAsync(string? by, CancellationToken cancellation) =>
+        AskLeaderAsync(new InventoryRequest.Bootstrap(by), reply => reply, cancellation);
+
     /// <summary>Sends a command to a running worker (actions 2-5, 7, 8, 10 and 11).</summary>
     /// <remarks>
     /// If the reply is lost, the client resends the command with the same seq, once to the same manager and then to the others.

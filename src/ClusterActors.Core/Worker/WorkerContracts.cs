@@ -39,7 +39,7 @@ internal delegate IFleetStore UseFleetStore();
 /// <summary>Starts an application's node at its first use, and returns that start at every use. It neither blocks nor throws.</summary>
 internal delegate Task StartNode();
 
-/// <summary>Returns how long the only voter may still delay the creation of the fleet store. Calls add that to their timeouts. It does not throw.</summary>
+/// <summary>Returns what calls add to their timeouts while the only voter waits before it creates the fleet store. It does not throw.</summary>
 internal delegate TimeSpan StoreDelay();
 
 /// <summary>Sends the sender a <see cref="LocalStoreStatus"/> or <see cref="DiskStatus"/> now and after every change.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ClusterActors.Core;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
@@ -6,8 +7,8 @@ namespace ClusterActors.FleetStore.Inventory;
 
 /// <summary>
 /// Decides which local stores must move: into custody when their worker is gone, back when it returns, and off a
-/// decommissioned worker. Every move is an ordinary failover without <c>--force</c>, so a wrong or repeated order loses no
-/// write. Pure: time is passed in.
+/// decommissioned worker, whether it runs or is lost (<i>dismissed</i>). Every move is an ordinary failover without <c>--force</c>, so a wrong or
+/// repeated order loses no write. Pure: time is passed in.
 /// </summary>
 internal static class CustodyRules
 {
@@ -24,6 +25,9 @@ internal static class CustodyRules
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(1);
 
     private const int MaxTakeoversPerWorker = 4;
+
+    private static Reply Unsettled =>
+        Reply.Failed(FailureCode.NotAuthority, "the manager has just started, and workers may not have reported yet; try again in a moment");
 
     public static CustodyStep Decide(CustodyState state, FleetFacts fleet, TimeSpan lease, TimeSpan now)
     {
@@ -87,9 +91,26 @@ internal static class CustodyRules
         if (store.Reports.FirstOrDefault(report => report.View is { IsInCustody: false, State: not (OriginState.Restoring or OriginState.Broken) }) is { } open)
             return Reply.Failed(
                 FailureCode.BadRequest, $"{open.Node} is running and is the primary of {name}; only a store whose worker is gone can be retired");
-        return fleet.IsSettled
-            ? null
-            : Reply.Failed(FailureCode.NotAuthority, "the manager has just started, and workers may not have reported yet; try again in a moment");
+        return fleet.IsSettled ? null : Unsettled;
+    }
+
+    /// <summary>Returns why a worker must not be decommissioned as a lost one, or null if it may be.</summary>
+    public static Reply? GetDismissRefusal(FleetFacts fleet, string node) => fleet.Worker(node) switch
+    {
+        _ when !NodeFolder.IsNode(node) => Reply.Failed(FailureCode.BadRequest, $"node must be a node id: {NodeFolder.Allowed}"),
+        { IsLive: true } => Reply.Failed(FailureCode.Conflict, $"{node} reports to the leader again; repeat the command to move its data"),
+        { IsUnheard: true } => Reply.Failed(FailureCode.Conflict, $"{node} still runs; stop it, or open clustersPort and akkaPort between all nodes"),
+        _ => fleet.IsSettled ? null : Unsettled,
+    };
+
+    /// <summary>Returns the worker that is to serve the store of a dismissed worker; null if there is none, or if that needs force.</summary>
+    public static string? HeirOfDismissed(LocalStoreFacts store, StoreView view, FleetFacts fleet)
+    {
+        if (!fleet.Dismissed.Contains(store.Home))
+            return null;
+        if (view.IsInCustody)
+            return store.IsOpen ? store.Primary : null;
+        return store.Primary == store.Home && CanFailOver(view, fleet) ? ChooseSuccessor(store, fleet, asCustodian: false) : null;
     }
 
     private static bool Stays(WorkerFacts worker) => worker is { IsLive: true, StoppingFor: null };
@@ -114,6 +135,8 @@ internal static class CustodyRules
             return store.Reports.FirstOrDefault(report => report.View.IsInCustody) is { } keeper ? Order(keeper.Node, BackupOrder.Discard, store) : null;
         if (store.Primary is not { } primary || store.Successor is not null)
             return null;
+        if (fleet.IsSettled && fleet.Dismissed.Contains(store.Home) && HeirOfDismissed(store, LocalStoreViews.Of(store, fleet)!, fleet) is { } adopter)
+            return Order(adopter, BackupOrder.Adopt, store);
         if (orphanedFor is { } absence)
             return IsDue(store, fleet, absence, lease) ? Rescue(store, fleet) : null;
         if (!store.IsOpen)

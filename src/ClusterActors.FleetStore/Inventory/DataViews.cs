@@ -2,6 +2,7 @@ using System.Globalization;
 using ClusterActors.FleetStore.Placement;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Partitions;
+using ClusterActors.Replication.Rules;
 
 namespace ClusterActors.FleetStore.Inventory;
 
@@ -16,6 +17,8 @@ internal static class DataViews
             StoreId = fleet.Placement?.Store?.Id,
             Partitions = fleet.Placement is { } placement ? [.. placement.Partitions.Select(partition => Of(partition, placement))] : [],
             LocalStores = [.. fleet.LocalStores().Select(store => LocalStoreViews.Of(store, fleet)).OfType<StoreView>()],
+            Dismissed = [.. fleet.Dismissed],
+            FoundingProblem = fleet.AwaitsFounding ? NewFleet.Problem : null,
             Schema = fleet.Database?.Schema,
             DatabaseProblem = fleet.Database?.Problem,
             LastBackupAt = fleet.Database?.LastBackup ?? LastBackup(fleet),

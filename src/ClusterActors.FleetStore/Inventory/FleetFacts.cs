@@ -16,6 +16,12 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
     /// <summary>The register that holds the time of the last backup, in Unix milliseconds.</summary>
     public const string BackupRegister = "backup";
 
+    /// <summary>The register that lists the lost workers which an operator has decommissioned, separated by commas, the newest last.</summary>
+    public const string DismissedRegister = "dismissed";
+
+    // That many node ids fit into a register.
+    private const int MaxDismissed = 60;
+
     private static readonly string OriginPrefix = OriginRegister.NameOf("");
 
     /// <summary>Whether all workers have had time to report.</summary>
@@ -32,6 +38,20 @@ internal sealed record FleetFacts(string Leader, ImmutableSortedDictionary<strin
 
     /// <summary>Whether the fleet store exists, but the planner has not described it yet.</summary>
     public bool LacksPlacement => Placement is null && Registers.ContainsKey(FleetPartitions.Origin);
+
+    /// <summary>Whether the only voter needs a store, but waits for another worker or for an operator (rule B19).</summary>
+    public bool AwaitsFounding => Placement is { AwaitsWorkers: true } || Worker(Leader).Origins.Any(store => store.Why == NewFleet.Problem);
+
+    /// <summary>The workers in <see cref="DismissedRegister"/> that have not returned.</summary>
+    public IEnumerable<string> Dismissed => ListedAsDismissed.Where(node => !Worker(node).IsLive);
+
+    /// <summary>Whether a dismissed worker has returned. It must leave the list, or its next loss would go unreported.</summary>
+    public bool HasDismissedReturned => ListedAsDismissed.Any(node => Worker(node).IsLive);
+
+    private string[] ListedAsDismissed => Registers.GetValueOrDefault(DismissedRegister)?.Value?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+    /// <summary>Returns the value of <see cref="DismissedRegister"/> for these workers. The managers have long forgotten the oldest.</summary>
+    public static string WriteDismissed(IEnumerable<string> nodes) => string.Join(',', nodes.Distinct().TakeLast(MaxDismissed));
 
     /// <summary>The name of the register that holds the last worker that served a local store.</summary>
     public static string HomeRegisterOf(string origin) => "home/" + origin;

@@ -43,6 +43,7 @@ internal sealed class InventoryActor : PartActor
     private readonly Dictionary<string, StopNotice> _stopping = [];
     private CustodyState _custody = CustodyState.Empty;
     private TimeSpan? _managerSince;
+    private bool _awaitsFounding;
     private long _lastSeq;
 
     public InventoryActor(InventoryOptions options) => _options = options;
@@ -91,6 +92,11 @@ internal sealed class InventoryActor : PartActor
             return;
         }
 
+        if (fleet.AwaitsFounding && !_awaitsFounding)
+            Log.Warning("Nothing can be stored yet: {Reason}", NewFleet.Problem);
+        _awaitsFounding = fleet.AwaitsFounding;
+        if (fleet.HasDismissedReturned)
+            _ = Change(fleet, FleetFacts.DismissedRegister, FleetFacts.WriteDismissed(fleet.Dismissed), new PendingChange(ActorRefs.Nobody, null));
         (_custody, var effects) = CustodyRules.Decide(_custody, fleet, _options.Lease, Gate.Now);
         foreach (var effect in effects)
         {
@@ -116,6 +122,14 @@ internal sealed class InventoryActor : PartActor
         {
             InventoryRequest.Stopping stopping => CustodyRules.LastCopies(fleet, stopping.Node).ToReply(),
             InventoryRequest.Retire retire => Retire(fleet, retire),
+            InventoryRequest.Dismiss or InventoryRequest.Bootstrap when _options.Database is not null =>
+                Reply.Failed(FailureCode.BadRequest, "the nodes of a fleet on PostgreSQL hold no data, so it needs no such command"),
+            InventoryRequest.Dismiss dismiss => CustodyRules.GetDismissRefusal(fleet, dismiss.Node) ?? Change(
+                fleet,
+                FleetFacts.DismissedRegister,
+                FleetFacts.WriteDismissed(fleet.Dismissed.Append(dismiss.Node)),
+                Audited($"decommission {dismiss.Node}", dismiss.By)),
+            InventoryRequest.Bootstrap bootstrap => Change(fleet, NewFleet.Register, "1", Audited("bootstrap", bootstrap.By)),
             InventoryRequest.RecordBackup backup when _options.Database is var (_, database) => RecordBackup(database, backup),
             InventoryRequest.RecordBackup backup => Change(
                 fleet,
@@ -125,6 +139,8 @@ internal sealed class InventoryActor : PartActor
             _ => DataViews.Of(fleet).ToReply(),
         };
     }
+
+    private PendingChange Audited(string command, string? by) => new(Sender, $"{command} by {Wording.Name(by ?? "unknown")}: done");
 
     private PendingChange PendingBackup(InventoryRequest.RecordBackup backup) =>
         new(Sender, $"backup of the fleet completed by {Wording.Name(backup.By ?? "unknown")}");
@@ -143,7 +159,7 @@ internal sealed class InventoryActor : PartActor
             fleet,
             OriginRegister.NameOf(request.Origin),
             Retirement.Mark(store!.Register),
-            new PendingChange(Sender, $"backup retire {request.Origin} by {Wording.Name(request.By ?? "unknown")}: done"));
+            Audited($"backup retire {request.Origin}", request.By));
     }
 
     /// <summary>Starts to change a register and returns null, or returns a refusal.</summary>
@@ -163,7 +179,7 @@ internal sealed class InventoryActor : PartActor
         if (reply.IsDone && change.Audit is { } audit)
             Log.Info("audit: {Command}", audit);
         else if (!reply.IsDone && change.ReplyTo.IsNobody())
-            Log.Debug("Cannot record which worker serves a store: {Reason}", reply.Msg);
+            Log.Debug("A register was not changed, which the next tick repeats: {Reason}", reply.Msg);
         change.ReplyTo.Tell(new LeadershipQueries.Answer(reply switch
         {
             { IsDone: true } => Reply.Done(),

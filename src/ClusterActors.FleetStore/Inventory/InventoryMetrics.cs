@@ -33,7 +33,9 @@ internal sealed class InventoryMetrics
             () => IfAny((time.GetUtcNow() - View?.LastBackupAt)?.TotalSeconds), "s", "Time since the last backup of the whole fleet.");
         meter.CreateObservableUpDownCounter(
             "clusteractors.fleet.server.lost",
-            () => IfAny(View is null ? null : manager.LostServers), "{server}", "Listed nodes that stopped reporting without leaving gracefully.");
+            () => IfAny(View is { } view ? manager.LostServers(view.Dismissed) : null),
+            "{server}",
+            "Listed nodes that stopped reporting without leaving gracefully.");
     }
 
     private DataView? View => Volatile.Read(ref _view);

@@ -26,7 +26,7 @@ internal static class LocalStoreViews
         if (store.Reports.FirstOrDefault(other => EarlierStore.IsReport(other.View)) is { Node: var keeper })
             view = WithEarlierStore(view, keeper);
         if (store.Successor is not { } successor)
-            return view;
+            return CustodyRules.HeirOfDismissed(store, view, fleet) is { } heir ? view with { Move = $"moving the store from {store.Home} to {heir}" } : view;
         return view with
         {
             State = store.AtPrimary is null ? OriginState.Restoring : view.State,

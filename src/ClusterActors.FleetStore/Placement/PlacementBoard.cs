@@ -22,7 +22,11 @@ internal sealed class PlacementBoard
 /// <param name="Copies">The configured number of replicas per partition.</param>
 /// <param name="Partitions">One status per partition.</param>
 /// <param name="Workers">The workers that have reported to this leader, by node id.</param>
-internal sealed record PlacementStatus(StoreIdentity? Store, int Copies, ImmutableArray<PartitionStatus> Partitions, ImmutableArray<HolderStatus> Workers);
+internal sealed record PlacementStatus(StoreIdentity? Store, int Copies, ImmutableArray<PartitionStatus> Partitions, ImmutableArray<HolderStatus> Workers)
+{
+    /// <summary>Whether the only voter needs the store, but must not create it yet (rule B19).</summary>
+    public bool AwaitsWorkers { get; init; }
+}
 
 /// <summary>The status of one partition.</summary>
 /// <param name="Number">The partition.</param>

@@ -60,13 +60,9 @@ internal sealed class PlannerActor : PartActor
 
     // The store that this node has created, and when.
     private (StoreIdentity Store, TimeSpan At)? _created;
-    private bool _hasLoggedWait;
 
     public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         (_rules, _gate, _authority, _board) = (rules, gate, authority, board);
-
-    private string FoundingProblem =>
-        $"the only voter has no fleet store, so it waits up to {_rules.FoundingDelay.TotalSeconds:0} s for a worker that may have one";
 
     public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
         Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board));
@@ -124,7 +120,7 @@ internal sealed class PlannerActor : PartActor
         return _term switch
         {
             { Fault: { } fault } => Reply.Failed(FailureCode.Internal, fault),
-            { Store: null } when _term.Facts.AwaitsWorkers() => Reply.Failed(FailureCode.NoCapacity, FoundingProblem),
+            { Store: null } when _term.Facts.AwaitsWorkers() => Reply.Failed(FailureCode.NoCapacity, NewFleet.Problem),
             { Table: { } table } => table.Hash == report.Table ? Reply.Done() : Reply.Done(new Parameter(PlacementJson.TableParameter, table.Json)),
             _ => Reply.Failed(FailureCode.NoCapacity, "the leader was just elected and is collecting reports"),
         };
@@ -143,7 +139,8 @@ internal sealed class PlannerActor : PartActor
         _planned = registers;
         try
         {
-            if (Plan(term with { Facts = term.Facts.At(_gate.Now), PlannedAt = _gate.Now, Fault = null }, registers) is not { } planned)
+            var facts = term.Facts.At(_gate.Now) with { IsFleetNew = registers.ContainsKey(NewFleet.Register) };
+            if (Plan(term with { Facts = facts, PlannedAt = _gate.Now, Fault = null }, registers) is not { } planned)
                 return;
             _term = planned;
         }
@@ -157,7 +154,11 @@ internal sealed class PlannerActor : PartActor
 
         _term = _term with { Problems = term.Problems.Next(_term.Facts, _term.Plan.Statuses) };
         LogChanges(term.Plan, _term.Plan, _term.Problems);
-        _board.Current = new PlacementStatus(_term.Store, _term.Facts.Rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)]);
+        _board.Current = new PlacementStatus(_term.Store, _term.Facts.Rules.Copies, _term.Plan.Statuses, [.. _term.Facts.Workers.Values.Select(StatusOf)])
+        {
+            AwaitsWorkers = _term.Store is null && _term.Facts.AwaitsWorkers()
+                && _term.Facts.Workers.Values.Any(worker => worker.Report is { Store: null } and ({ Wants: > 0 } or { NeedsTable: true })),
+        };
     }
 
     /// <summary>Returns null while a new leader is collecting reports.</summary>
@@ -239,13 +240,7 @@ internal sealed class PlannerActor : PartActor
             Log.Warning("The voters know no fleet store, but {Node} has one. The fleet continues with that store", owner.Node);
             Write(StoreRegister.Name, PlacementJson.Write(new StoreRegister(owner.Store!, IsRecovered: true)));
         }
-        else if (Array.Exists(reports, report => report.Wants > 0) && facts.AwaitsWorkers())
-        {
-            if (!_hasLoggedWait)
-                Log.Warning("The fleet store is not created yet: {Reason}", FoundingProblem);
-            _hasLoggedWait = true;
-        }
-        else if (Array.Find(reports, report => report.Wants > 0) is { } caller)
+        else if (!facts.AwaitsWorkers() && Array.Find(reports, report => report.Wants > 0) is { } caller)
         {
             Log.Info("Creating the fleet store with {Count} partitions, for its first use at {Node}", caller.Wants, caller.Node);
             _created = (StoreIdentity.New(caller.Wants), facts.Now);

@@ -26,6 +26,9 @@ internal sealed record PlannerFacts
     /// <summary>Whether the store is older than the registers, so that a partition without a register is not a new one.</summary>
     public bool IsRecovered { get; init; }
 
+    /// <summary>Whether an operator has said that the fleet is new.</summary>
+    public bool IsFleetNew { get; init; }
+
     /// <summary>The pairs of running workers that cannot reach each other, in both orders, and when that was last seen.</summary>
     public ImmutableDictionary<(string From, string To), TimeSpan> Cuts { get; private init; } = ImmutableDictionary<(string, string), TimeSpan>.Empty;
 
@@ -47,7 +50,7 @@ internal sealed record PlannerFacts
     }
 
     /// <summary>Whether the only voter must not create a store yet, because no worker that may have one has reported (rule B19).</summary>
-    public bool AwaitsWorkers() => Rules.SoleVoter is { } own && Workers.Keys.All(node => node == own) && Now - StartedAt < Rules.FoundingDelay;
+    public bool AwaitsWorkers() => !IsFleetNew && Rules.SoleVoter is { } own && Workers.Keys.All(node => node == own);
 
     /// <summary>Adds a report that has just arrived.</summary>
     public PlannerFacts With(PartitionsReport report)
@@ -188,7 +191,7 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
     /// <summary>The id of this node if it is a worker and the only voter, and other machines can join it; otherwise null.</summary>
     public string? SoleVoter { get; init; }
 
-    /// <inheritdoc cref="BackupRules.FoundingDelay"/>
+    /// <summary>How much longer than their timeout calls wait while the only voter creates no store. Its end decides nothing.</summary>
     public TimeSpan FoundingDelay => Lease * 9;
 
     /// <summary>The interval between the reports of a worker.</summary>

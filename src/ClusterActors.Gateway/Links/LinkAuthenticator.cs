@@ -92,6 +92,7 @@ internal sealed class AccessPolicy(Func<SecuritySettings> security, IReadOnlyLis
         AllocateRequest or ViewRequest or InventoryRequest.View => Security.AnonymousView ? AccessScope.Anonymous : AccessScope.Viewer,
         CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest or VoterChangeRequest => AccessScope.Operator,
         InventoryRequest.RecordBackup or InventoryRequest.Retire or ReloadRequest or JobsRequest or ProjectionsRequest => AccessScope.Operator,
+        InventoryRequest.Dismiss or InventoryRequest.Bootstrap => AccessScope.Operator,
         BackupStreamRequest { Use: not StreamUse.Copy, IsShared: false } or RefreshRequest or HoldRequest => AccessScope.Operator,
         ExchangeRequest { Use: ExchangeUse.Push, Node: null, Stream: 0 } => AccessScope.Operator,
         _ => AccessScope.Node,
@@ -212,7 +213,7 @@ internal sealed class LinkAuthenticator(RequestContext context, Connection conne
 
     private static bool IsOrder(Message message) =>
         message is CommandRequest or AuthorityMove { Node: not null } or ForceAuthorityRequest or ReadmitRequest
-            or InventoryRequest.RecordBackup or InventoryRequest.Retire
+            or InventoryRequest.RecordBackup or InventoryRequest.Retire or InventoryRequest.Dismiss or InventoryRequest.Bootstrap
             or VoterChangeRequest or ReloadRequest or RoomsRequest { Deletes: true } or RoomsRequest { Resolve: not null } or JobsRequest { Order: not null }
             or ProjectionsRequest { Rebuilds: true } or RefreshRequest or HoldRequest;
 

@@ -23,11 +23,13 @@ internal sealed class ManagerStatistics
     /// <summary>The registered servers, with their standing at the last evaluation. Empty unless this node is a manager.</summary>
     public IEnumerable<ServerEntry> Servers => Volatile.Read(ref _state)?.Registry.Servers ?? [];
 
-    /// <summary>Listed servers that stopped reporting without leaving gracefully. Null unless this node is a manager.</summary>
-    public long? LostServers => Sum(server => server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left, (_, _) => 1);
-
     /// <summary>The <see cref="LostInstances.Streak"/>. Null unless this node is a manager on PostgreSQL.</summary>
     public long? CrashStreak => Volatile.Read(ref _state) is { Settings.IsOnDatabase: true } state ? state.Lost.Streak : null;
+
+    /// <summary>Counts the listed servers that stopped reporting without leaving gracefully. Null unless this node is a manager.</summary>
+    /// <param name="dismissed">The node ids that do not count.</param>
+    public long? LostServers(IReadOnlyList<string> dismissed) =>
+        Sum(server => server.Eligibility >= Eligibility.Late && server.Presence != Presence.Left && !dismissed.Contains(server.Node), (_, _) => 1);
 
     /// <summary>Allocation requests that were granted.</summary>
     public long Granted => Volatile.Read(ref _granted);

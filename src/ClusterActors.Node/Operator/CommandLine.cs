@@ -114,6 +114,7 @@ internal static class CommandLine
         root.Add(ExchangeCommand.Create(console));
         root.Add(HandoverCommand.CreateHandover(console));
         root.Add(HandoverCommand.CreateTakeover(console));
+        root.Add(BootstrapCommand.Create(console));
         root.Add(VotersCommand.Create(console));
         root.Add(ReadmitCommand.Create(console));
         root.Add(ForceAuthorityCommand.Create(console));

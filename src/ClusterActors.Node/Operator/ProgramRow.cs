@@ -1,3 +1,5 @@
+using ClusterActors.Client;
+using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator;
@@ -6,9 +8,10 @@ namespace ClusterActors.Node.Operator;
 internal sealed record ProgramRow(string Node, string Role, string Release, string Handler, string Uptime)
 {
     /// <summary>Returns a row for each node that has not left, or none if no node reports its version.</summary>
-    public static IReadOnlyList<ProgramRow> Of(ViewReply view)
+    public static IReadOnlyList<ProgramRow> Of(ViewReply view, DataView? data = null)
     {
-        var workers = view.Nodes.Where(server => server.State != ServerState.Gone).Select(server => Of(
+        var listed = FleetServers.Of(view, data).Select(server => server.Reported).OfType<ServerView>();
+        var workers = listed.Where(server => server.State != ServerState.Gone).Select(server => Of(
             server.Node,
             server.Role,
             server.Report.Release,

@@ -20,7 +20,7 @@ internal static class StatusTable
         if (rows.Count > 0)
             parts.Add(Servers(rows, width));
         parts.AddRange(Notes(view));
-        if (ProgramRow.Of(view) is { Count: > 0 } programs)
+        if (ProgramRow.Of(view, data) is { Count: > 0 } programs)
             parts.AddRange([Text.Empty, Programs(programs, nameLimit, unicode)]);
         if (VoterRow.Of(view) is { Count: > 0 } voters)
             parts.AddRange([Text.Empty, Voters(voters, nameLimit, unicode)]);

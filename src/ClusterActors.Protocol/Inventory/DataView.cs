@@ -28,6 +28,12 @@ internal sealed record DataView(string Leader)
     /// <summary>The workers that the leader knows or that hold data, by node id.</summary>
     public IReadOnlyList<DataWorkerView> Workers { get; init; } = [];
 
+    /// <summary>The workers that are gone, and that an operator has decommissioned since.</summary>
+    public IReadOnlyList<string> Dismissed { get; init; } = [];
+
+    /// <summary>Why the only voter creates no store, and the remedies, without a final period; <see langword="null"/> unless it waits.</summary>
+    public string? FoundingProblem { get; init; }
+
     /// <summary>When the last backup of the whole fleet was completed; <see langword="null"/> if none was recorded.</summary>
     public DateTimeOffset? LastBackupAt { get; init; }
 

@@ -18,10 +18,13 @@ internal static class DataViewJson
         WriteText(json, "storeId"u8, view.StoreId);
         WriteText(json, "schema"u8, view.Schema);
         WriteText(json, "databaseProblem"u8, view.DatabaseProblem);
+        WriteText(json, "foundingProblem"u8, view.FoundingProblem);
         WriteNumber(json, "lastBackup"u8, view.LastBackupAt?.ToUnixTimeMilliseconds());
         json.WriteObjects("partitions"u8, view.Partitions, WriteStore);
         json.WriteObjects("localStores"u8, view.LocalStores, WriteStore);
         json.WriteObjects("workers"u8, view.Workers, WriteWorker);
+        if (view.Dismissed.Count > 0)
+            json.WriteTexts("dismissed"u8, view.Dismissed);
     }
 
     public static DataView Read(JsonObjectReader members) => new(members.Text("leader"))
@@ -30,12 +33,14 @@ internal static class DataViewJson
         StoreId = members.TextIfAny("storeId"),
         Schema = members.TextIfAny("schema"),
         DatabaseProblem = members.TextIfAny("databaseProblem"),
+        FoundingProblem = members.TextIfAny("foundingProblem"),
         LastBackupAt = members.OptionalInteger("lastBackup", DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()) is { } time
             ? DateTimeOffset.FromUnixTimeMilliseconds(time)
             : null,
         Partitions = members.Objects("partitions", ReadStore, FleetPartitions.MaxCount),
         LocalStores = members.Objects("localStores", ReadStore, MaxItems),
         Workers = members.Objects("workers", ReadWorker, MaxItems),
+        Dismissed = members.Texts("dismissed", MaxItems),
     };
 
     public static void WriteStore(Utf8JsonWriter json, StoreView store)

@@ -25,11 +25,22 @@ internal abstract record InventoryRequest : Message
     /// <param name="Node">Parameter <c>node</c>: its node id.</param>
     public sealed record Stopping(string Node) : InventoryRequest;
 
+    /// <summary>Action 87: declares that a worker which is gone will not return. Other workers adopt its local stores.</summary>
+    /// <param name="Node">Parameter <c>node</c>: its node id.</param>
+    /// <param name="By">Parameter <c>by</c>: the caller's name, for the log.</param>
+    public sealed record Dismiss(string Node, string? By) : InventoryRequest;
+
+    /// <summary>Action 88: declares that the fleet is new, so that its only voter need not wait for a worker with its data.</summary>
+    /// <param name="By">Parameter <c>by</c>: the caller's name, for the log.</param>
+    public sealed record Bootstrap(string? By) : InventoryRequest;
+
     internal long Action => this switch
     {
         View => 75,
         RecordBackup => 76,
         Retire => 77,
+        Dismiss => 87,
+        Bootstrap => 88,
         _ => 79,
     };
 
@@ -42,15 +53,19 @@ internal abstract record InventoryRequest : Message
             ? new Retire(origin, by)
             : given.Refuse("action 77 needs origin (the local store)"),
         79 => given.Name("node") is { } node ? new Stopping(node) : given.Refuse("action 79 needs node (the stopping worker)"),
+        87 => (given.Name("node"), given.Name("by")) is ({ } node, var by)
+            ? new Dismiss(node, by)
+            : given.Refuse("action 87 needs node (the worker that is gone)"),
+        88 => new Bootstrap(given.Name("by")),
         _ => null,
     };
 
     /// <summary>Writes the parameters that follow action and seq.</summary>
     internal void Write(ParameterWriter parameters)
     {
-        parameters.AddIfAny("node"u8, (this as Stopping)?.Node);
+        parameters.AddIfAny("node"u8, (this as Stopping)?.Node ?? (this as Dismiss)?.Node);
         parameters.AddIfAny("origin"u8, (this as Retire)?.Origin);
-        parameters.AddIfAny("by"u8, (this as Retire)?.By ?? (this as RecordBackup)?.By);
+        parameters.AddIfAny("by"u8, (this as Retire)?.By ?? (this as RecordBackup)?.By ?? (this as Dismiss)?.By ?? (this as Bootstrap)?.By);
     }
 }
 

@@ -41,6 +41,9 @@ internal sealed class FailoverActor : PartActor
     // No store accepts this number, so a fence with it only asks for the store's state.
     private const long Probe = 0;
 
+    // The tickets of the origin's register are positive.
+    private const long BootstrapTicket = -1;
+
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly PrimaryOptions _options;
@@ -105,6 +108,9 @@ internal sealed class FailoverActor : PartActor
                 HandleWorkers(listed);
                 break;
             case GatewayEvents.WorkersUnavailable:
+                break;
+            case GatewayEvents.RegisterAnswered { Ticket: BootstrapTicket, Outcome: RegisterOutcome.Value { Text: not null } }:
+                Step(FailoverInput.Bootstrapped.Instance);
                 break;
             case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
                 connection.Link = opened.Link;
@@ -194,6 +200,8 @@ internal sealed class FailoverActor : PartActor
             case FailoverEffect.ListWorkers:
                 ReportSurvey();
                 _options.Gateway.Tell(new GatewayCommands.AskWorkers(0, _options.Origin), Self);
+                if (_state is { IsFounding: true, IsFleetNew: false })
+                    _options.Gateway.Tell(new GatewayCommands.AskRegister(new RegisterQuery.Read(BootstrapTicket, NewFleet.Register)), Self);
                 break;
             case FailoverEffect.Extend extend:
                 _from = extend.From;
@@ -250,13 +258,13 @@ internal sealed class FailoverActor : PartActor
     // The only voter can wait for long, so its node completes its start meanwhile, and tells clients why it refuses them.
     private void ReportSurvey()
     {
-        var (awaited, seconds) = (string.Join(", ", _state.Unsearched), _options.Rules.FoundingDelay.TotalSeconds);
+        var awaited = string.Join(", ", _state.Unsearched);
         if (!_state.IsFounding || _state.Surveyed is null || Now < _state.FirstRequestAt + (_options.Rules.Lease / 2))
             ReportProgress("asking the other workers for a replica", null);
         else if (awaited.Length > 0)
             ReportProgress($"waiting for {awaited}, which may have a replica; start it, or accept the loss with '{ForceCommand}'", null, isSettled: true);
         else
-            ReportProgress($"the only voter has an empty disk, so it waits up to {seconds:0} s for a worker that may have its data", null, isSettled: true);
+            ReportProgress(NewFleet.Problem, null, isSettled: true);
     }
 
     /// <summary>Names the workers that are awaited and, once that takes longer than a lease explains, the way out.</summary>

@@ -68,9 +68,6 @@ internal sealed record BackupRules
     /// <summary>How long a new origin waits for workers that may have a replica to connect to a manager that has just started.</summary>
     public TimeSpan SurveyDelay => Lease / 5;
 
-    /// <summary>How long the only voter waits for another worker before it creates a store (rule B19).</summary>
-    public TimeSpan FoundingDelay => Lease * 9;
-
     /// <summary>How long after its creation a store yields to an older one that the voters had lost.</summary>
     public TimeSpan YieldFor => Lease * 120;
 

@@ -30,6 +30,7 @@ internal static class FailoverRules
             Wait(state.WithObservedPromise(replied.Store, now), now),
         (FailoverPhase.Surveying, FailoverInput.WorkersListed listed) when state.Surveyed is null || state.IsFounding =>
             RestartRules.HandleWorkers(state, listed, now),
+        (FailoverPhase.Surveying, FailoverInput.Bootstrapped) => Decide(state with { IsFleetNew = true }, now),
         (FailoverPhase.Preparing, FailoverInput.NotFetched failed) when state is { Succession.IsPlanned: true, Own: null } =>
             GiveUp(state, $"the move was abandoned: {failed.Reason}", state.Register.Active),
         (FailoverPhase.Preparing, FailoverInput.Fetched or FailoverInput.NotFetched) =>

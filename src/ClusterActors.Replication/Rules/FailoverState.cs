@@ -70,6 +70,9 @@ internal sealed record FailoverState
     /// <summary>Whether this worker has no store, and may have lost the registers with the same disk (rule B19).</summary>
     public bool IsFounding => this is { Rules.IsSoleVoter: true, Own: null, IsForced: false };
 
+    /// <summary>Whether an operator has said that the fleet is new.</summary>
+    public bool IsFleetNew { get; init; }
+
     /// <summary>The other workers that are listed or remembered, and have not said whether they have a replica.</summary>
     public IEnumerable<string> Unsearched => Remembered.Union(Surveyed ?? []).Where(node => node != Node && !Replies.ContainsKey(node));
 
@@ -252,6 +255,12 @@ internal abstract record FailoverInput
 
     /// <summary>The workers that could have a replica, and whether all have had time to register.</summary>
     public sealed record WorkersListed(ImmutableArray<string> Nodes, bool IsSettled) : FailoverInput;
+
+    /// <summary>The register <see cref="NewFleet.Register"/> exists.</summary>
+    public sealed record Bootstrapped : FailoverInput
+    {
+        public static readonly Bootstrapped Instance = new();
+    }
 
     /// <summary>An operator accepts the loss of acknowledged writes, after the takeover has started.</summary>
     public sealed record Forced : FailoverInput

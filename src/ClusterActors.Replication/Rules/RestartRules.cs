@@ -68,7 +68,7 @@ internal static class RestartRules
         if (state.Surveyed is not { } nodes || (!nodes.All(state.Replies.ContainsKey) && now < state.FirstRequestAt + state.Rules.ForcedAfter))
             return step;
         Witness[] stores = [.. state.Replies.Values.OfType<Witness>().Where(store => store.Last != LogPoint.Beginning).Take(ReplicaSet.MaxReplicas)];
-        if (stores.Length == 0 && AwaitsWorkers(state, now))
+        if (stores.Length == 0 && AwaitsWorkers(state))
             return step;
         var found = stores.Length == 0
             ? OriginRegister.Empty
@@ -80,11 +80,11 @@ internal static class RestartRules
     }
 
     /// <summary>
-    /// The only voter starts empty when every worker that is known to exist has replied. If it knows of none, it waits for a while,
-    /// because it cannot tell that it is alone (rule B19).
+    /// The only voter starts empty when every worker that is known to exist has replied. If it knows of none, it waits for one, or for
+    /// an operator to say that the fleet is new (rule B19).
     /// </summary>
-    private static bool AwaitsWorkers(FailoverState state, TimeSpan now) => state.IsFounding
-        && (state.Unsearched.Any() || (state.Replies.Keys.All(node => node == state.Node) && now < state.StartedAt + state.Rules.FoundingDelay));
+    private static bool AwaitsWorkers(FailoverState state) =>
+        state.IsFounding && (state.Unsearched.Any() || (!state.IsFleetNew && state.Replies.Keys.All(node => node == state.Node)));
 
     private static FailoverStep Ask(FailoverState state, FailoverPhase phase, TimeSpan now) =>
         FailoverStep.Of(state with { Phase = phase, FirstRequestAt = now, DueAt = now + state.Rules.RegisterPollInterval });

@@ -1,7 +1,12 @@
 using System.Net;
+using Akka.Actor;
+using ClusterActors.Actors.Hosting;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Tests.Membership;
 using ClusterActors.Gateway;
+using ClusterActors.Manager.Leadership;
+using ClusterActors.Protocol.Inventory;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Rooms;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -15,7 +20,7 @@ public sealed class SoleVoterSpecs
     [Theory]
     [InlineData("store")]
     [InlineData("data")]
-    public async Task A_sole_voter_tells_clients_that_it_waits_for_other_workers_and_then_serves_alone(string handler)
+    public async Task A_sole_voter_names_the_command_that_it_waits_for_and_then_serves_alone(string handler)
     {
         using var files = new TemporaryFiles();
         var secret = files.Write("secret", Guid.NewGuid().ToString("N")).Replace('\\', '/');
@@ -24,8 +29,9 @@ public sealed class SoleVoterSpecs
                 + $"clustersPort = {FreePort.Next()}, authority.lease = 2s, fleetStore.timeout = 1s");
         using var client = await FramePeer.OpenAsync(node.BusinessPort);
 
-        await RepliesAsync("the only voter has");
+        await RepliesAsync("clusteractors bootstrap");
         Assert.NotNull(Readiness.Of(node.System).NotReadyReason);
+        await BootstrapAsync(node.System);
         await RepliesAsync("ok=1");
         await Eventually.EqualsAsync(null, () => Readiness.Of(node.System).NotReadyReason, "the reason");
 
@@ -56,6 +62,7 @@ public sealed class SoleVoterSpecs
         });
         var host = builder.Build();
         await using var disposable = (IAsyncDisposable)host;
+        var bootstrapped = BootstrapAsync(host.Services.GetRequiredService<HostedNode>().System);
 
         if (call == "the store after the start")
             await host.StartAsync();
@@ -63,6 +70,25 @@ public sealed class SoleVoterSpecs
             Assert.Equal(0, await host.Services.GetRequiredService<IRooms>().Get<FleetActorsSpecs.Counter>("1").CallAsync(new FleetActorsSpecs.Count()));
         else
             Assert.Equal(1, await host.Services.GetRequiredService<IFleetStore>().AddAsync("visits", 1));
+        await bootstrapped;
         await host.StopAsync();
+    }
+
+    /// <summary>Does what an operator does when the view of the data asks for it.</summary>
+    private static async Task BootstrapAsync(ActorSystem system)
+    {
+        await Eventually.HoldsAsync(async () => (await ViewAsync())?.FoundingProblem is not null, () => "the view names the command");
+        Assert.True((await AskAsync(new InventoryRequest.Bootstrap("ann"))).IsDone);
+        await Eventually.HoldsAsync(async () => await ViewAsync() is { FoundingProblem: null }, () => "the view no longer names the command");
+
+        async Task<DataView?> ViewAsync() =>
+            await AskAsync(new InventoryRequest.View()) is { IsDone: true } reply && DataView.TryRead(reply, out var view, out _) ? view : null;
+
+        async Task<Reply> AskAsync(InventoryRequest request)
+        {
+            var inventory = system.ActorSelection("/user/inventory");
+            await Eventually.HoldsAsync(async () => await Record.ExceptionAsync(() => inventory.ResolveOne(Eventually.Limit)) is null, () => "the node starts");
+            return (await inventory.Ask<LeadershipQueries.Answer>(request, Eventually.Limit)).Reply;
+        }
     }
 }

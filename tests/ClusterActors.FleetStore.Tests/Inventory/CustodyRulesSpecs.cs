@@ -52,6 +52,27 @@ public class CustodyRulesSpecs
     }
 
     [Fact]
+    public void The_store_of_a_dismissed_worker_is_adopted_immediately_unless_that_needs_force()
+    {
+        static FleetFacts Dismissing(FleetFacts fleet) => fleet.With(FleetFacts.DismissedRegister, "x,a");
+
+        Assert.Equal("0 s, c: backup adopt a", First(Dismissing(Of(Live("b"), Live("c")).Naming("a", 1, "c"))));
+        Assert.Equal("0 s, b: backup adopt a", First(Dismissing(Of(Live("b", Custody), Live("c")).Naming("b", 1, "c"))));
+        Assert.Null(First(Dismissing(Of(Live("b"), Live("c")).Naming("a", 0, "c"))));
+        Assert.Null(First(Dismissing(Of(Live("a"), Live("c")).Naming("a", 1, "c"))));
+    }
+
+    [Fact]
+    public void Only_a_worker_that_is_gone_can_be_dismissed_and_stay_so()
+    {
+        var fleet = Of(Live("a"), new WorkerFacts("b") { IsUnheard = true }, new WorkerFacts("c")).With(FleetFacts.DismissedRegister, "a,c");
+
+        Assert.Equal(["conflict", "conflict", null, "bad-request"], "a b c c,d".Split(' ').Select(node => CustodyRules.GetDismissRefusal(fleet, node)?.Code));
+        Assert.Equal((true, "c"), (fleet.HasDismissedReturned, FleetFacts.WriteDismissed(fleet.Dismissed)));
+        Assert.True(RegisterRequest.IsValue(FleetFacts.WriteDismissed(Enumerable.Range(0, 100).Select(number => $"{number}".PadLeft(64, 'w')))));
+    }
+
+    [Fact]
     public void Workers_that_cannot_keep_a_store_are_passed_over()
     {
         var (full, withoutStores) = (Live("c", new OriginView("c", OriginState.Waiting)), Live("d") with { Origins = [] });

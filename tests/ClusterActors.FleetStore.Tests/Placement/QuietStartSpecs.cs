@@ -25,15 +25,15 @@ public sealed class QuietStartSpecs
     }
 
     [Theory]
-    [InlineData("w1", "w1", 8, true)]
-    [InlineData("w1", "w1", 9, false)] // it is alone
-    [InlineData("w1", "w2", 0, false)]
-    [InlineData(null, "w1", 0, false)]
-    public void The_only_voter_creates_no_store_until_another_worker_has_reported_or_the_delay_is_over(string? voter, string other, int leases, bool waits)
+    [InlineData("w1", "w1", false, true)]
+    [InlineData("w1", "w1", true, false)]
+    [InlineData("w1", "w2", false, false)]
+    [InlineData(null, "w1", false, false)]
+    public void The_only_voter_creates_no_store_until_another_worker_reports_or_the_fleet_is_new(string? voter, string other, bool isNew, bool waits)
     {
-        var facts = (Empty with { Rules = Rules with { SoleVoter = voter } }).With(ReportOf("w1")).With(ReportOf(other));
+        var facts = (Empty with { Rules = Rules with { SoleVoter = voter }, IsFleetNew = isNew }).With(ReportOf("w1")).With(ReportOf(other));
 
-        Assert.Equal(waits, facts.At(Rules.Lease * leases).AwaitsWorkers());
+        Assert.Equal(waits, facts.At(Rules.Lease * 100).AwaitsWorkers());
     }
 
     [Fact]

@@ -26,7 +26,7 @@ public class LostInstancesSpecs
         var figures = new ManagerStatistics();
         figures.Publish(_manager.State);
         Assert.Equal([Settings.Node], Listed);
-        Assert.Equal((0, 0, 50), (figures.LostServers, figures.ServersIn(ServerState.Unreachable), figures.ClientLimit));
+        Assert.Equal((0, 0, 50), (figures.LostServers([]), figures.ServersIn(ServerState.Unreachable), figures.ClientLimit));
         var happened = FleetEvents.Empty.Add([.. _manager.TakeNotices()], DateTimeOffset.UnixEpoch).Newest(1)[0];
         Assert.Equal((FleetEventKind.Gone, "a is gone without a shutdown: connection reset"), (happened.Kind, happened.Text));
     }
@@ -68,7 +68,7 @@ public class LostInstancesSpecs
 
         var figures = new ManagerStatistics();
         figures.Publish(manager.State);
-        Assert.Equal((ServerState.Unreachable, 1, null), (manager.StateOf("a"), figures.LostServers, figures.CrashStreak));
+        Assert.Equal((ServerState.Unreachable, 1, null), (manager.StateOf("a"), figures.LostServers([]), figures.CrashStreak));
     }
 
     [Fact]

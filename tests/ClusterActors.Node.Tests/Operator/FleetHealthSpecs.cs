@@ -24,7 +24,7 @@ public sealed class FleetHealthSpecs
         { "damaged", "Error: b does not serve its store, which is damaged" },
         { "degraded", "Warning: b has too few replicas of store c: d is away" },
         { "left", "Info: b has left" },
-        { "lost", "Error: b is lost: it was unreachable for too long" },
+        { "lost", "Error: b is lost. If it will not return, run 'decommission b'" },
     };
 
     [Fact]
@@ -99,6 +99,20 @@ public sealed class FleetHealthSpecs
     }
 
     [Fact]
+    public void A_lost_worker_is_no_problem_once_it_is_dismissed_and_holds_no_data()
+    {
+        var view = Fleet(Worker("a"), Worker("old") with { State = ServerState.Unreachable }) with { Missing = [new("older", "10.0.0.9:2")] };
+        var data = Data() with { Dismissed = ["old", "older"] };
+
+        Assert.Empty(Lines(view, data));
+        Assert.Equal(["Error: old cannot be reached"], Lines(view, data with { LocalStores = [new("old", OriginState.Serving) { Primary = "old" }] }));
+    }
+
+    [Fact]
+    public void A_voter_that_waits_for_its_data_is_the_first_problem() => Assert.Equal(
+        "Error: Nothing can be stored yet: the reason", Lines(Fleet(), Data() with { FoundingProblem = "the reason" })[0]);
+
+    [Fact]
     public void A_server_that_has_not_reported_to_a_restarted_manager_is_listed_once()
     {
         var view = Fleet(Worker("a"));
@@ -117,7 +131,7 @@ public sealed class FleetHealthSpecs
 
     [Theory]
     [InlineData("Info: b has left", FleetEventKind.Came, FleetEventKind.Gone, FleetEventKind.Command)]
-    [InlineData("Error: b is lost: it was unreachable for too long", FleetEventKind.Unreachable, FleetEventKind.Gone)]
+    [InlineData("Error: b is lost. If it will not return, run 'decommission b'", FleetEventKind.Unreachable, FleetEventKind.Gone)]
     [InlineData("Warning: b is gone")]
     internal void The_events_of_an_older_manager_tell_whether_a_server_has_left(string expected, params FleetEventKind[] kinds)
     {

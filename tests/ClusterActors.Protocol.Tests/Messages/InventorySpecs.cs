@@ -15,6 +15,8 @@ public class InventorySpecs
         { "action=77&origin=w-1&by=ann", new InventoryRequest.Retire("w-1", "ann") },
         { "action=78&on=1&node=w-1", new CommandRequest(new ServerCommand.Decommission(true)) { Node = "w-1" } },
         { "action=79&node=w-1", new InventoryRequest.Stopping("w-1") },
+        { "action=87&node=w-1&by=ann", new InventoryRequest.Dismiss("w-1", "ann") },
+        { "action=88&by=ann", new InventoryRequest.Bootstrap("ann") },
         { "action=11&what=keep&origin=w-1&force=0", new CommandRequest(new ServerCommand.Backup(BackupOrder.Keep, "w-1", false)) },
         { "action=11&what=discard&origin=w-1&force=0", new CommandRequest(new ServerCommand.Backup(BackupOrder.Discard, "w-1", false)) },
     };

@@ -21,12 +21,12 @@ public sealed class FoundingSpecs
     }
 
     [Fact]
-    public void An_empty_sole_voter_starts_empty_alone_only_after_the_founding_delay()
+    public void An_empty_sole_voter_starts_empty_alone_only_when_an_operator_says_that_the_fleet_is_new()
     {
-        Wait(Rules.FoundingDelay - Rules.Lease);
+        Wait(TimeSpan.FromDays(1));
         Assert.Equal(FailoverPhase.Surveying, _state.Phase);
 
-        Wait(Rules.Lease);
+        Step(FailoverInput.Bootstrapped.Instance);
         Assert.Equal(new FailoverEffect.Change(0, new OriginRegister(Ownership.First, null)), Read());
     }
 
@@ -45,6 +45,7 @@ public sealed class FoundingSpecs
         List("p", "a");
         Step(new FailoverInput.Replied("a", null) { Remembers = ["p", "a", "b"] });
         Wait(TimeSpan.FromHours(1));
+        Step(FailoverInput.Bootstrapped.Instance);
         Assert.Equal((FailoverPhase.Surveying, "b"), (_state.Phase, Assert.Single(_state.Unsearched)));
 
         List("p", "a", "b");

@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Node.Operator.Inventory;
 
-/// <summary><c>decommission NODE [--undo] [--no-wait]</c> (action 78), which action 75 follows.</summary>
+/// <summary><c>decommission NODE [--undo] [--no-wait]</c> (action 78, or 87 for a worker that is gone), which action 75 follows.</summary>
 internal static class DecommissionCommand
 {
     public static Command Create(OperatorConsole console)
@@ -21,11 +21,11 @@ internal static class DecommissionCommand
         var command = new Command(
             "decommission",
             "Drain a worker and move all data off it. Exits with 0 when its disk may be deleted. The move continues after Ctrl-C or "
-            + "a restart.") { node, undo, noWait };
+            + "a restart. If the worker is lost, the others adopt its local store, and 'status' stops reporting it.") { node, undo, noWait };
         return command.Runs(console, async call =>
         {
             var (name, json, on) = (call.Get(node)!, call.IsJson, !call.Get(undo));
-            var code = await call.SendAsync(name, new ServerCommand.Decommission(on));
+            var code = on ? await StartAsync(call, name) : await call.SendAsync(name, new ServerCommand.Decommission(false));
             if (code != ExitCodes.Success || !on || call.Get(noWait))
                 return code;
             try
@@ -37,6 +37,30 @@ internal static class DecommissionCommand
                 return console.Fail($"Stopped waiting. The data keeps moving off {name}; keep its disk until this command has succeeded.");
             }
         });
+    }
+
+    private static async Task<int> StartAsync(OperatorCall call, string node)
+    {
+        var sent = call.Client.CommandAsync(node, new ServerCommand.Decommission(true), seq: null, call.Console.By, call.Cancellation);
+        await ((Task)sent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (sent.Exception?.InnerException is not RequestRefusedException { Code: FailureCode.Unreachable or FailureCode.UnknownNode }
+            || !await IsLostAsync(call, node))
+            return await call.PrintAsync(node, sent, ReplyJson.Of, outcome => CommandLines.Of(outcome));
+        await call.Client.DismissAsync(node, call.Console.By, call.Cancellation);
+        if (!call.IsJson)
+            call.Console.WriteLine(CommandLines.Line(node, "is gone; decommission: started", 0));
+        return ExitCodes.Success;
+    }
+
+    // Tells a lost worker from a mistyped name. The leader may not know a worker that the manager on the command line still lists.
+    private static async Task<bool> IsLostAsync(OperatorCall call, string node)
+    {
+        await using var asked = call.Options.Client(call.Parsed, call.Console);
+        var view = await asked.ViewAsync(call.Cancellation);
+        var data = await call.Client.DataAsync(call.Cancellation);
+        return data.Schema is null
+            && (data.Dismissed.Contains(node) || DecommissionProgress.InCustody(data, node).Any()
+                || FleetServers.Of(view, data).Any(server => server.Node == node && server.IsLost));
     }
 
     /// <summary>Prints each change of the progress. Retries while there is no leader.</summary>
@@ -98,28 +122,37 @@ internal sealed record DecommissionProgress(string Node)
 
     private bool HasStarted { get; init; }
 
+    private bool IsDismissed { get; init; }
+
     private string Summary => (IsDone, IsVoter) switch
     {
+        (true, false) when IsDismissed => "holds no data, and the fleet no longer expects it.",
+        (true, true) when IsDismissed => "holds no data, but it is a voter. Replace it at its address, or run 'voters remove'.",
         (true, false) => "holds no data. You can stop it and delete its disk.",
         (true, true) => "holds no data, but it is a voter. Run 'voters remove' before you delete its disk.",
         _ => $"{CommandLines.Counted(Partitions, "partition")} and {CommandLines.Counted(LocalStores, "local store")} left",
     };
 
+    /// <summary>Returns a worker's own store if a custodian keeps it for that worker.</summary>
+    public static IEnumerable<StoreView> InCustody(DataView data, string node) => data.LocalStores.Where(store => store.IsInCustody && store.Name == node);
+
     public DecommissionProgress Update(DataView data)
     {
-        var left = data.Stores.Where(store => store.Holders.Contains(Node)).ToList();
+        var isDismissed = data.Dismissed.Contains(Node);
+        var left = data.Stores.Where(store => store.Holders.Contains(Node)).Union(isDismissed ? InCustody(data, Node) : []).ToList();
         var partitions = data.Partitions.Count(left.Contains);
 
         // The first views may be older than the command.
         var worker = data.Workers.FirstOrDefault(worker => worker.Node == Node);
         var takesData = worker is { IsLive: true, IsLeaving: false };
-        var hasStarted = HasStarted || worker is { IsLeaving: true };
+        var hasStarted = HasStarted || isDismissed || worker is { IsLeaving: true };
         return this with
         {
             Partitions = partitions,
             LocalStores = left.Count - partitions,
             Waits = [.. StoreNotes.Of(left.Where(store => store.Move is null), FleetData.NoteOf)],
             HasStarted = hasStarted,
+            IsDismissed = isDismissed,
             IsUndone = hasStarted && takesData,
             IsDone = hasStarted && !takesData && left.Count == 0,
         };
