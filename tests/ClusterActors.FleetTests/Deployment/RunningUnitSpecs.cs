@@ -5,9 +5,9 @@ namespace ClusterActors.FleetTests.Deployment;
 /// <summary>The unit under a real systemd, installed with the manual's commands.</summary>
 public sealed class RunningUnitSpecs
 {
-    private const string Program = "/opt/clusteractors/ClusterActors.Node";
+    private const string Program = "/usr/local/bin/clusteractors";
     private const string Status = "systemctl show clusteractors --property=StatusText --property=NRestarts --property=ActiveState --property=ExecMainStatus";
-    private const string Try = $"{Program} try --manager 127.0.0.1:9300 --secret-file fleet.secret";
+    private const string Try = $"{Program} try --manager 127.0.0.1:9300 --token $(cat ann.token)";
 
     [SkippableFact]
     public async Task A_worker_boots_without_its_manager_reloads_and_keeps_its_writes_through_stops_and_crashes()
@@ -17,14 +17,16 @@ public sealed class RunningUnitSpecs
         await machine.InstallAsync();
         await machine.BootAsync();
 
-        // The manual's addresses become those of this machine.
-        var commands = CommandsOfManual()
-            .Replace("192.168.1.21", "127.0.0.1", StringComparison.Ordinal)
-            .Replace("192.168.1.10:9292", "127.0.0.1:9300", StringComparison.Ordinal)
-            .Replace("worker.handler = echo", "node = worker-1, worker.handler = data, store.reserve = 1MiB", StringComparison.Ordinal);
+        // The manual's node becomes a worker whose manager is on the same machine.
+        var commands = CommandsOfManual().Replace(
+            "node = node-1, host = \"10.0.0.1\"",
+            "node = worker-1, host = \"127.0.0.1\", clustersRole = 1, clustersPort = 9292, store.reserve = 1MiB",
+            StringComparison.Ordinal);
         await machine.RunAsync($"""
             test ! -e /bin/kill
-            (umask 077; head -c 32 /dev/urandom | base64 >fleet.secret)
+            ln -s /opt/clusteractors/ClusterActors.Node {Program}
+            {Program} init fleet 127.0.0.1:9300
+            {Program} token Ann --new-key fleet/tokens.pem >ann.token
             {commands}
             """);
 
@@ -38,14 +40,14 @@ public sealed class RunningUnitSpecs
 
         await machine.RunAsync($"""
             systemd-run {Program} run --set node=manager --set clustersRole=2 --set port=9100 --set clustersPort=9300 --set akkaPort=0 --set http.port=0 \
-              --set clustersServer=127.0.0.1:9300 --set dataDirectory=/root/manager --set security.secretFile=/root/fleet.secret
+              --set clustersServer=127.0.0.1:9300 --set dataDirectory=/root/manager --set security.secretFile=/root/fleet/fleet.secret
             """);
         await machine.ShowsAsync(Status, "StatusText=Node worker-1 is running");
         await machine.ShowsAsync($"{Program} health --config /etc/clusteractors/node.hocon", "ok");
         Assert.DoesNotContain("ready: node", await machine.RunAsync("journalctl -b -u clusteractors -p warning"), StringComparison.Ordinal);
 
         await machine.RunAsync("echo 'clusterActors.worker.maxClientCount = 1234' >>/etc/clusteractors/node.hocon; systemctl reload clusteractors");
-        await machine.ShowsAsync($"{Program} status --json --manager 127.0.0.1:9300 --secret-file fleet.secret", "\"maxClientCount\":1234");
+        await machine.ShowsAsync($"{Program} status --json --manager 127.0.0.1:9300 --secret-file fleet/fleet.secret", "\"maxClientCount\":1234");
 
         foreach (var (key, end) in new[] { ("stopped", "systemctl restart clusteractors"), ("killed", "systemctl kill --signal=KILL clusteractors") })
         {

@@ -24,7 +24,7 @@ public sealed class ServiceSpecs : IDisposable
     {
         Skip.IfNot(Tools.Has("systemd-analyze"), "needs systemd-analyze");
         var unit = _files.Write("clusteractors.service", File.ReadAllText(Path.Combine(Repository.Root, "deploy", "systemd", "clusteractors.service"))
-            .Replace("/opt/clusteractors/", $"{Programs.Folder}/", StringComparison.Ordinal));
+            .Replace("/usr/local/bin/clusteractors", $"{Programs.Folder}/ClusterActors.Node", StringComparison.Ordinal));
 
         // A minimal system has no other programs, not even kill.
         Assert.All(Regex.Matches(File.ReadAllText(unit), @"(?m)^Exec\w+=(\S+)"), line => Assert.Matches(@"^/bin/sh$|/ClusterActors\.Node$", line.Groups[1].Value));
@@ -39,19 +39,23 @@ public sealed class ServiceSpecs : IDisposable
 
     [SkippableFact]
     [Trait("Category", "Gate")]
-    public async Task The_manual_installs_shipped_files_that_give_the_unit_valid_settings()
+    public async Task The_manual_installs_the_files_of_init_so_that_the_unit_has_valid_settings()
     {
         Requires.Linux("a shell");
-        var unit = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "deploy", "systemd", "clusteractors.service"));
-        var (etc, secret) = (Path.Combine(_files.Root, "etc"), _files.Write("fleet.secret", Guid.NewGuid().ToString()));
+        var (fleet, etc) = (Path.Combine(_files.Root, "fleet"), Path.Combine(_files.Root, "etc"));
+        var console = new CapturedConsole();
+        Assert.Equal(0, await console.RunAsync("init", fleet, "10.0.0.1", "10.0.0.2", "10.0.0.3"));
+        Assert.Equal(0, await console.RunAsync("token", "Ann", "--key", Path.Combine(_files.Root, "issuer.key"), "--new-key", Path.Combine(fleet, "tokens.pem")));
+        var unit = await File.ReadAllTextAsync(Path.Combine(fleet, "clusteractors.service"));
 
         // Only the commands that write the settings, into a folder of the test.
         var commands = Regex.Replace(RunningUnitSpecs.CommandsOfManual(), "(?m)^(useradd|systemctl|install .*/etc/systemd).*$| -g clusteractors", "")
-            .Replace(" fleet.secret ", $" {secret} ", StringComparison.Ordinal).Replace("/etc/clusteractors", etc, StringComparison.Ordinal);
-        Assert.Equal((0, ""), await Tools.RunAsync("sh", Repository.Root, "-ec", commands));
+            .Replace("/etc/clusteractors", etc, StringComparison.Ordinal);
+        Assert.Equal((0, ""), await Tools.RunAsync("sh", _files.Root, "-ec", commands));
+        Directory.Delete(fleet, recursive: true);
 
         var settings = ConfigurationLoader.Load(Path.Combine(etc, Regex.Match(unit, @"--config /etc/clusteractors/(\S+)").Groups[1].Value), []).Settings;
-        Assert.Equal((NodeRole.Worker, "192.168.1.10:9292"), (settings.ClustersRole, settings.ClustersServer.Single().ToString()));
+        Assert.Equal(("node-1", "10.0.0.1", NodeRole.Both), (settings.Node, settings.Host, settings.ClustersRole));
         Assert.NotNull(settings.Security.Secret);
     }
 

@@ -4,8 +4,7 @@ using System.Globalization;
 namespace ClusterActors.FleetTests.Deployment;
 
 /// <summary>
-/// A minimal Debian that boots under <c>systemd-nspawn</c>, without a network. It has .NET, the program in <c>/opt/clusteractors</c>
-/// and the repository's <c>deploy</c> in <c>/root</c>.
+/// A minimal Debian that boots under <c>systemd-nspawn</c>, without a network. It has .NET, and the program in <c>/opt/clusteractors</c>.
 /// </summary>
 internal sealed class SystemdMachine : IAsyncDisposable
 {
@@ -31,11 +30,9 @@ internal sealed class SystemdMachine : IAsyncDisposable
           mv "$1.part" "$1"
         fi
         cp -a "$1" "$2"
-        cp -r "$3/deploy" "$3/hocon" "$2/root/"
         """,
         Template,
-        Root,
-        Repository.Root);
+        Root);
 
     /// <summary>Starts the machine, and waits until it has finished booting.</summary>
     public async Task BootAsync()
