@@ -37,7 +37,7 @@ internal static class Banner
         var own = Environment.GetCommandLineArgs()[0];
         return entry.EndsWith("dotnet", StringComparison.OrdinalIgnoreCase)
             ? $"dotnet {Quoted(Shortest(own))}"
-            : Quoted(Shortest(Environment.ProcessPath ?? own));
+            : Quoted(Shortest(ToolLinkOrSelf(Environment.ProcessPath ?? own)));
     }
 
     /// <summary>Returns the option with which a command may view this node's fleet, after a space; empty if it needs none.</summary>
@@ -55,6 +55,12 @@ internal static class Banner
             .FirstOrDefault(file => file.Exists);
         return found is not null && (found.LinkTarget is { } target ? Path.GetFullPath(target, found.DirectoryName!) : found.FullName) == program;
     }
+
+    /// <summary>Returns the link that <c>dotnet tool install</c> has made to a program deep in its store, or else the program.</summary>
+    internal static string ToolLinkOrSelf(string program) =>
+        program.LastIndexOf("/.store/", StringComparison.Ordinal) is > 0 and var store && IsOnPath(program, program[..store])
+            ? Path.Combine(program[..store], ProgramName)
+            : program;
 
     private static IEnumerable<string> Next(NodeSettings settings, OpenPorts ports, string command)
     {

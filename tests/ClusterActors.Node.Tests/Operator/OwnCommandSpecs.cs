@@ -18,4 +18,19 @@ public sealed class OwnCommandSpecs
         Assert.False(Banner.IsOnPath(program, folder.Path));
         Assert.False(Banner.IsOnPath($"{program}.other", tools));
     }
+
+    [SkippableFact]
+    public void An_installed_tool_is_named_by_its_link()
+    {
+        Skip.If(OperatingSystem.IsWindows(), "symbolic links need a privilege on Windows");
+        using var folder = new ScratchFolder();
+        var (program, link) = (Path.Combine(folder.Path, ".store/1.0/ClusterActors.Node"), Path.Combine(folder.Path, Banner.ProgramName));
+        Directory.CreateDirectory(Path.GetDirectoryName(program)!);
+        File.WriteAllText(program, "");
+        Assert.Equal(program, Banner.ToolLinkOrSelf(program));
+
+        File.CreateSymbolicLink(link, ".store/1.0/ClusterActors.Node");
+
+        Assert.Equal(link, Banner.ToolLinkOrSelf(program));
+    }
 }
