@@ -28,7 +28,7 @@ type LiveError = Error & {
 };
 /**
  * - `live`: the connection and all its streams work.
- * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure.
+ * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure. Or the browser has just gone offline.
  * - `refused`: the server has denied the connection or a stream, or the connection is closed. Waiting alone does not help.
  *
  * The status stays `live` while a room moves or waits for its store. A `follow` that has failed is live again with its next entry,
@@ -76,6 +76,11 @@ interface CommandOptions {
    * Commands that share a signal share its reason, whose `mayHaveHappened` is true if it is for any of them.
    */
   signal?: AbortSignal;
+  /**
+   * Whether the browser asks the user before leaving the page while this command has no outcome, because that would drop it.
+   * The default is true, or the option of `connectRooms`.
+   */
+  confirmUnload?: boolean;
 }
 /**
  * Why a command has rejected. The `message` of a refusal is its reason.
@@ -125,12 +130,14 @@ interface RoomCalls<TCalls, TView = never> {
 interface LiveStore<T> {
   /** Returns the same frozen object until the value changes. The value is up to date while the store has a subscriber. */
   get(): T;
-  /** Calls `listener` after each change. Returns a function that ends the calls. */
+  /** Calls `listener` after a change, or once after several that come quickly. Returns a function that ends the calls. */
   subscribe(listener: () => void): () => void;
 }
 interface StatusState {
   status: LiveStatus;
   error: LiveError | undefined;
+  /** The number of calls and commands that have no outcome yet. */
+  pending: number;
 }
 interface ViewState<TView> {
   /** The view with the optimistic changes. It is undefined before the first view, and after the server has refused the watch. */
@@ -148,7 +155,7 @@ interface HistoryEntry<TEntry> {
   number: number;
   value: TEntry;
 }
-interface OlderOptions extends CommandOptions {
+interface OlderOptions extends Omit<CommandOptions, "confirmUnload"> {
   /** Returns only entries with a lower number. The default is the newest entries. */
   before?: number;
   /** The largest number of entries, from 1 to 1,000. The default is 50. */
@@ -192,10 +199,12 @@ interface RoomConnection extends HubConnectionLike {
   off(methodName: string, handler?: (...args: any[]) => void): void;
   onreconnected(callback: () => void): void;
 }
-/** The options of SignalR's `withUrl`, such as `accessTokenFactory`, and two more. */
+/** The options of SignalR's `withUrl`, such as `accessTokenFactory`, and three more. */
 interface ConnectOptions {
   /** Called when an attempt to connect fails, or the server refuses or closes the connection with an error. The default writes to the console. */
   onError?: (error: LiveError) => void;
+  /** The default of `confirmUnload` for the calls and commands of this connection. */
+  confirmUnload?: boolean;
   /** The module `@microsoft/signalr`. The default is the installed package or, for live.js, the global `signalR`. */
   signalR?: {
     HubConnectionBuilder: new () => any;
@@ -218,6 +227,9 @@ type AnyRooms = Record<string, {
  * Connects to a hub that the server maps with `MapRoomHub`, and returns its rooms immediately. Calls and streams wait for the connection.
  * It has the time limits of `withConnectTimeout`, and retries until you call `close()`, also after a denial. Only a hub that refuses
  * the client ends the attempts. Pass the type `Rooms` of the generated file, so that the compiler checks each name, input, reply, view and entry.
+ *
+ * In a browser, calls renew a sliding cookie with an occasional request to the hub. Outside a page, as in server rendering, a relative `url`
+ * connects to nothing, and each call and stream fails with the code `closed`.
  */
 export declare function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(url: string, options?: ConnectOptions): ConnectedRooms<TRooms>;
 /** Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`. */

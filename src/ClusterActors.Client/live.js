@@ -34,55 +34,25 @@
 		if (!Array.isArray(args)) throw new TypeError("The third argument must be an array with the arguments of the hub method.");
 		if (typeof callback !== "function") throw new TypeError("The fourth argument must be a function.");
 	}
-	// src/connect-timeout.ts
-	const minOpenTimeout = 5e3, maxOpenTimeout = 4e4;
-	const requestTimeout = 1e4;
-	function withConnectTimeout(options = {}) {
-		if (typeof options !== "object" || options === null) throw new TypeError("The argument must be an object with the options of withUrl.");
-		const given = options;
-		const builtIn = typeof process !== "undefined" && process.release?.name === "node" ? {} : globalThis;
-		return {
-			timeout: requestTimeout,
-			...options,
-			accessTokenFactory: limitToken(given.accessTokenFactory, given.timeout || requestTimeout),
-			WebSocket: limitOpening(given.WebSocket ?? builtIn.WebSocket, (socket) => socket.close()),
-			EventSource: limitOpening(given.EventSource ?? builtIn.EventSource, (source) => {
-				source.close();
-				source.onerror?.(new Event("error"));
-			})
-		};
-	}
-	function limitToken(getToken, timeout) {
-		return getToken && (async () => {
-			let timer;
-			const expiry = new Promise((_, reject) => {
-				timer = setTimeout(() => reject(new Error(`accessTokenFactory has not returned a token within ${timeout / 1e3} s.`)), timeout);
-			});
-			try {
-				return await Promise.race([getToken(), expiry]);
-			} finally {
-				clearTimeout(timer);
+	// src/call-order.ts
+	var CallOrder = class {
+		calls = new Set();
+		#lastSent;
+		next() {
+			let previous;
+			for (const call of this.calls) {
+				if (call.phase === "waiting") return !previous || previous === this.#lastSent ? {
+					call,
+					previous
+				} : void 0;
+				if (call.phase !== "sent") return void 0;
+				previous = call;
 			}
-		});
-	}
-	function limitOpening(Base, abort) {
-		let timeout = minOpenTimeout;
-		return Base && class extends Base {
-			constructor(...args) {
-				super(...args);
-				const timer = setTimeout(() => {
-					const hasOpened = this.readyState > 0;
-					timeout = hasOpened ? minOpenTimeout : Math.min(2 * timeout, maxOpenTimeout);
-					if (!hasOpened) abort(this);
-				}, timeout);
-				this.addEventListener("error", () => clearTimeout(timer));
-				this.addEventListener("open", () => {
-					clearTimeout(timer);
-					timeout = minOpenTimeout;
-				});
-			}
-		};
-	}
+		}
+		sent(call) {
+			this.#lastSent = call;
+		}
+	};
 	// src/errors.ts
 	const outcomeUnknown = "outcome-unknown";
 	const isObject = (value) => Object(value) === value;
@@ -148,6 +118,37 @@
 		const smallest = gaps.reduce((least, { gap }) => Math.min(least, gap), maxClockGap);
 		for (const { monitor, gap } of gaps) if (gap <= smallest + 1) monitor.attemptFailed(error);
 	}
+	// src/network.ts
+	const timeoutMargin = 1e3;
+	var Network = class {
+		outage;
+		#connection;
+		#onChange;
+		#isFollowing = false;
+		#timer;
+		constructor(connection, onChange) {
+			this.#connection = connection;
+			this.#onChange = onChange;
+		}
+		follow(isConnected) {
+			if (isConnected === this.#isFollowing) return;
+			this.#isFollowing = isConnected;
+			for (const type of ["offline", "online"]) if (isConnected) globalThis.addEventListener?.(type, this.#listener);
+			else globalThis.removeEventListener?.(type, this.#listener);
+			this.#set(void 0);
+		}
+		#listener = ({ type }) => {
+			if (type === "online") return this.#set(void 0);
+			this.#set(reconnecting(new Error("The browser is offline.")));
+			this.#timer = setTimeout(() => this.#set(void 0), (this.#connection.serverTimeoutInMilliseconds ?? 0) + timeoutMargin);
+		};
+		#set(outage) {
+			clearTimeout(this.#timer);
+			if (outage === this.outage) return;
+			this.outage = outage;
+			this.#onChange();
+		}
+	};
 	// src/per-connection.ts
 	function perConnection(create) {
 		const values = new WeakMap();
@@ -158,6 +159,7 @@
 	}
 	// src/sentences.ts
 	const messageOf = (error) => error?.message ?? "";
+	const needsPage = (error) => /^Cannot resolve '/.test(messageOf(error));
 	const isClosedByServer = (error) => /^Server returned an error on close/.test(messageOf(error));
 	const isFinalClose = (error) => /^(Server returned an error on close: Connection closed with an error|The connection was stopped before the hub handshake)/.test(messageOf(error));
 	function markDenial(error) {
@@ -233,12 +235,16 @@
 		onError;
 		isManaged = false;
 		isEnded = false;
+		unusable;
+		pending = 0;
 		#connection;
+		#network;
 		#outage = reconnecting();
 		#timer;
 		#isUpdateDue = false;
 		constructor(connection) {
 			this.#connection = connection;
+			this.#network = new Network(connection, () => this.changed());
 			if (connection.serverTimeoutInMilliseconds === defaultServerTimeout) connection.serverTimeoutInMilliseconds = serverTimeout;
 			connection.onreconnecting?.((error) => {
 				claimLoss(this);
@@ -256,9 +262,11 @@
 			this.#setOutage(refused(withCode(error ?? new Error("The connection is closed."), "closed")));
 			if (error) this.#report(error);
 		}
-		end() {
+		end(unusable) {
 			this.closed();
+			if (unusable) this.#setOutage(refused(withCode(unusable, "closed")));
 			this.isEnded = true;
+			this.unusable = unusable;
 			this.#abandonStreams();
 		}
 		attemptFailed(error) {
@@ -267,6 +275,11 @@
 				this.#setOutage(refused(error));
 				if (!wasDenied) this.#report(error);
 			} else if (!wasDenied) this.#setOutage(reconnecting(error));
+		}
+		listen(listener) {
+			this.listeners.add(listener);
+			this.changed();
+			return () => void this.listeners.delete(listener);
 		}
 		changed() {
 			if (this.#isUpdateDue) return;
@@ -289,7 +302,14 @@
 			if (this.onError && isUntold(this.onError)) report(this.onError, "the connection", error);
 		}
 		#abandonStreams() {
-			for (const stream of this.streams) stream.abandon(this.#outage.error);
+			for (const stream of this.streams) {
+				if (this.unusable) stream.connectionFailed({
+					error: this.unusable,
+					isRefusal: true,
+					isUntold: () => true
+				});
+				stream.abandon(this.#outage.error);
+			}
 		}
 		#update() {
 			this.#isUpdateDue = false;
@@ -303,32 +323,20 @@
 				this.#timer = setTimeout(() => this.#update(), stateInterval);
 				if (state === "Disconnected") unref(this.#timer);
 			}
-			const outage = state === "Connected" ? void 0 : this.#outage;
+			this.#network.follow(state === "Connected");
+			const outage = state === "Connected" ? this.#network.outage : this.#outage;
 			const worst = outage ?? worstOf([...this.streams].filter((stream) => stream.isLasting).map((stream) => stream.condition));
 			for (const listener of this.listeners) listener(worst, outage);
 		}
 	};
 	const monitorOf = perConnection((connection) => new Monitor(connection));
-	// src/call-order.ts
-	var CallOrder = class {
-		calls = new Set();
-		#lastSent;
-		next() {
-			let previous;
-			for (const call of this.calls) {
-				if (call.phase === "waiting") return !previous || previous === this.#lastSent ? {
-					call,
-					previous
-				} : void 0;
-				if (call.phase !== "sent") return void 0;
-				previous = call;
-			}
-		}
-		sent(call) {
-			this.#lastSent = call;
-		}
-	};
 	// src/wire.ts
+	function renewalUrl(hubUrl) {
+		const url = new URL(hubUrl);
+		url.pathname = url.pathname.replace(/\/?$/, "/negotiate");
+		url.searchParams.set("negotiateVersion", "renew-cookie");
+		return url.href;
+	}
 	const userStream = ["ClusterActors.User"];
 	const viewStream = ({ type, id }) => [
 		"ClusterActors.WatchVersions",
@@ -450,6 +458,7 @@
 			const monitor = monitorOf(this.#connection);
 			const answer = (tag) => {
 				login.tag ??= tag;
+				login.knownAt ??= Date.now();
 				monitor.changed();
 			};
 			const askAgain = () => {
@@ -469,6 +478,15 @@
 		}
 	};
 	const loginsOf = perConnection((connection) => new Logins(connection));
+	// src/unload.ts
+	let holds = 0;
+	const ask = (event) => event.preventDefault();
+	function holdUnload() {
+		if (holds++ === 0) globalThis.addEventListener?.("beforeunload", ask);
+		return () => {
+			if (--holds === 0) globalThis.removeEventListener?.("beforeunload", ask);
+		};
+	}
 	// src/command-queue.ts
 	const maxCommandsInFlight = 32, maxCommands = 1e4;
 	const maxCallsInFlight = 64;
@@ -481,6 +499,8 @@
 		owner;
 	};
 	var CommandQueue = class {
+		confirmUnload = true;
+		onActivity;
 		#connection;
 		#monitor;
 		#logins;
@@ -488,7 +508,6 @@
 		#commands = new Lane();
 		#busyRooms = new Set();
 		#listener = () => this.#sendDue();
-		#count = 0;
 		#callsInFlight = 0;
 		#isSuspectInFlight = false;
 		constructor(connection) {
@@ -498,7 +517,7 @@
 			this.#invoker = new CallInvoker(connection);
 		}
 		admit() {
-			if (this.#count >= maxCommands) throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
+			if (this.#monitor.pending >= maxCommands) throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
 		}
 		async run(command, lane = this.#commands, onSend) {
 			const { timeout, signal } = command;
@@ -529,6 +548,7 @@
 			signal?.addEventListener("abort", abort);
 			this.#add(entry);
 			this.#sendDue();
+			if (this.#isConnected && entry.login.knownAt !== void 0) this.onActivity?.(entry.login.knownAt);
 			try {
 				return await result;
 			} finally {
@@ -622,11 +642,16 @@
 		#giveUp(entry) {
 			const { method, lastError } = entry;
 			const reason = withAdvice(describe(lastError ?? "There was no result in time."));
-			const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown] : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"] : ["the server was not available. Nothing has changed.", "unavailable"];
+			const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown] : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"] : this.#hasOnlyQueued(entry) ? ["it has waited in the page's queue behind earlier calls until its timeout. Nothing has changed.", "unavailable"] : ["the server was not available. Nothing has changed.", "unavailable"];
 			this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
 		}
+		#hasOnlyQueued({ phase, lastError, deadline }) {
+			const { knownAt = 1e400 } = this.#logins.current();
+			return phase === "waiting" && lastError === void 0 && this.#isConnected && knownAt < deadline;
+		}
 		#failAll() {
-			for (const entry of [this.#commands, ...this.#busyRooms].flatMap((lane) => [...lane.order.calls])) this.#fail(entry, commandError(`${entry.method}: the page has closed the connection.`, "closed", entry.doubts > 0));
+			const reason = this.#monitor.unusable?.message ?? "the page has closed the connection.";
+			for (const entry of [this.#commands, ...this.#busyRooms].flatMap((lane) => [...lane.order.calls])) this.#fail(entry, commandError(`${entry.method}: ${reason}`, "closed", entry.doubts > 0));
 		}
 		#fail(entry, error) {
 			entry.reject(error);
@@ -635,15 +660,16 @@
 		#add(entry) {
 			entry.lane.order.calls.add(entry);
 			if (entry.lane !== this.#commands) this.#busyRooms.add(entry.lane);
-			this.#count++;
-			this.#monitor.listeners.add(this.#listener);
-			this.#monitor.changed();
+			if (entry.confirmUnload ?? this.confirmUnload) entry.releaseUnload = holdUnload();
+			this.#monitor.pending++;
+			this.#monitor.listen(this.#listener);
 		}
 		#remove(entry) {
 			const { calls } = entry.lane.order;
 			if (!calls.delete(entry)) return;
 			if (calls.size === 0) this.#busyRooms.delete(entry.lane);
-			if (--this.#count === 0) this.#monitor.listeners.delete(this.#listener);
+			entry.releaseUnload?.();
+			if (--this.#monitor.pending === 0) this.#monitor.listeners.delete(this.#listener);
 			this.#monitor.changed();
 		}
 	};
@@ -661,6 +687,75 @@
 		}
 	}
 	const queueOf = perConnection((connection) => new CommandQueue(connection));
+	// src/connect-timeout.ts
+	const minOpenTimeout = 5e3, maxOpenTimeout = 4e4;
+	const requestTimeout = 1e4;
+	function withConnectTimeout(options = {}) {
+		if (typeof options !== "object" || options === null) throw new TypeError("The argument must be an object with the options of withUrl.");
+		const given = options;
+		const builtIn = typeof process !== "undefined" && process.release?.name === "node" ? {} : globalThis;
+		return {
+			timeout: requestTimeout,
+			...options,
+			accessTokenFactory: limitToken(given.accessTokenFactory, given.timeout || requestTimeout),
+			WebSocket: limitOpening(given.WebSocket ?? builtIn.WebSocket, (socket) => socket.close()),
+			EventSource: limitOpening(given.EventSource ?? builtIn.EventSource, (source) => {
+				source.close();
+				source.onerror?.(new Event("error"));
+			})
+		};
+	}
+	function limitToken(getToken, timeout) {
+		return getToken && (async () => {
+			let timer;
+			const expiry = new Promise((_, reject) => {
+				timer = setTimeout(() => reject(new Error(`accessTokenFactory has not returned a token within ${timeout / 1e3} s.`)), timeout);
+			});
+			try {
+				return await Promise.race([getToken(), expiry]);
+			} finally {
+				clearTimeout(timer);
+			}
+		});
+	}
+	function limitOpening(Base, abort) {
+		let timeout = minOpenTimeout;
+		return Base && class extends Base {
+			constructor(...args) {
+				super(...args);
+				const timer = setTimeout(() => {
+					const hasOpened = this.readyState > 0;
+					timeout = hasOpened ? minOpenTimeout : Math.min(2 * timeout, maxOpenTimeout);
+					if (!hasOpened) abort(this);
+				}, timeout);
+				this.addEventListener("error", () => clearTimeout(timer));
+				this.addEventListener("open", () => {
+					clearTimeout(timer);
+					timeout = minOpenTimeout;
+				});
+			}
+		};
+	}
+	// src/cookie-renewal.ts
+	const minInterval = 5e3;
+	function createCookieRenewal(hubUrl, options) {
+		if (!globalThis.location || options.accessTokenFactory) return void 0;
+		const request = {
+			method: "POST",
+			credentials: options.withCredentials === false ? "same-origin" : "include",
+			...options.skipNegotiation ? { mode: "no-cors" } : {
+				redirect: "manual",
+				headers: options.headers
+			}
+		};
+		let renewedAt = 0;
+		return (connectedAt) => {
+			const now = Date.now();
+			if (now - Math.max(renewedAt, connectedAt) < Math.max(minInterval, (now - connectedAt) / 4)) return;
+			renewedAt = now;
+			fetch(renewalUrl(hubUrl()), request).catch(() => {});
+		};
+	}
 	// src/inputs.ts
 	const maxDepth = 62;
 	function checkInputs(args) {
@@ -671,11 +766,38 @@
 		const value = typeof convertible?.toJSON === "function" ? convertible.toJSON() : given;
 		if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${path} is ${value}. Pass a finite number, or null.`);
 		if (value === null && Number.isNaN(convertible?.valueOf?.())) throw new TypeError(`${path} is an invalid date. Pass a valid one, or null.`);
-		if (value instanceof Map) throw new TypeError(`${path} is a Map. Convert it with Object.fromEntries.`);
-		if (value instanceof Set) throw new TypeError(`${path} is a Set. Convert it with Array.from.`);
 		if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
+		if (value instanceof Number || value instanceof String || value instanceof Boolean) return checkValue(value.valueOf(), path, depth);
+		if (isEmptiedByJson(value)) throw new TypeError(`${path} is ${kindOf(value)}, which JSON turns into {}. ${adviceFor(value)}`);
 		if (depth === maxDepth) throw new TypeError(`It has over ${maxDepth} levels, or contains itself.`);
 		for (const [key, member] of Object.entries(value)) checkValue(member, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
+	}
+	function isEmptiedByJson(value) {
+		if (value instanceof Map || value instanceof Set) return true;
+		if (Array.isArray(value) || Object.keys(value).length > 0) return false;
+		return tagOf(value) !== "Object" || Symbol.iterator in value || Symbol.asyncIterator in value || hasHiddenMembers(value);
+	}
+	function hasHiddenMembers(value) {
+		for (let holder = value; Object.getPrototypeOf(holder); holder = Object.getPrototypeOf(holder)) {
+			const members = Object.values(Object.getOwnPropertyDescriptors(holder));
+			if (holder !== value && members.some((member) => member.get || typeof member.value !== "function")) return true;
+		}
+		return false;
+	}
+	const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
+	function kindOf(value) {
+		const name = tagOf(value) === "Object" ? value.constructor?.name || "Object" : tagOf(value);
+		return `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
+	}
+	function adviceFor(value) {
+		if ([
+			"Map",
+			"FormData",
+			"URLSearchParams",
+			"Headers"
+		].includes(tagOf(value))) return "Convert it with Object.fromEntries.";
+		if (Symbol.iterator in value) return "Convert it with Array.from.";
+		return tagOf(value) === "Promise" ? "Await it." : "Pass a plain object or a text with its data.";
 	}
 	function snapshotOf(value) {
 		if (Array.isArray(value)) return value.map(snapshotOf);
@@ -690,7 +812,7 @@
 		return queueOf(connection).run(prepared);
 	}
 	function prepareCommand(connection, method, args, options) {
-		const { timeout = defaultCommandTimeout, signal } = options ?? {};
+		const { timeout = defaultCommandTimeout, signal, confirmUnload } = options ?? {};
 		try {
 			checkCommand(connection, method, args, timeout);
 		} catch (error) {
@@ -704,7 +826,8 @@
 				method,
 				args: args.map(snapshotOf),
 				timeout,
-				signal
+				signal,
+				confirmUnload
 			};
 		} catch (error) {
 			throw unserializable(method, false, error);
@@ -716,6 +839,53 @@
 		if (!Array.isArray(args)) throw new TypeError("The third argument must be an array with the arguments of the hub method, without the key.");
 		if (typeof timeout !== "number" || !(timeout > 0 && timeout <= maxCommandTimeout)) throw new RangeError(`The timeout is ${timeout}; it must be a number of milliseconds from 1 to ${maxCommandTimeout}.`);
 	}
+	// src/painter.ts
+	const minPause = 10, maxPause = 250;
+	var Painter = class {
+		#isForStores;
+		#due = new Set();
+		#debt = 0;
+		#idleSince = 0;
+		#isPausing = false;
+		constructor({ isForStores }) {
+			this.#isForStores = isForStores;
+		}
+		request(draw) {
+			this.#due.add(draw);
+			if (!this.#isPausing) this.#drawAll();
+		}
+		#drawAll() {
+			this.#isPausing = this.#isForStores && this.#due.size > 0;
+			if (this.#due.size === 0) return;
+			const startedAt = performance.now();
+			const draws = [...this.#due];
+			this.#due.clear();
+			for (const draw of draws) draw();
+			if (this.#isForStores) queueMicrotask(() => this.#pause(startedAt));
+			else this.#pause(startedAt);
+		}
+		#pause(startedAt) {
+			const endedAt = performance.now();
+			this.#debt = Math.min(maxPause, Math.max(0, this.#debt - (startedAt - this.#idleSince)) + endedAt - startedAt);
+			this.#idleSince = endedAt;
+			this.#isPausing = this.#debt >= minPause || this.#isForStores;
+			if (this.#debt >= minPause) setTimeout(() => this.#drawAll(), this.#debt);
+			else if (this.#isForStores) queueTask(() => this.#drawAll());
+		}
+	};
+	function queueTask(task) {
+		const { setImmediate } = globalThis;
+		if (setImmediate) return setImmediate(task);
+		if (typeof MessageChannel === "undefined") return void setTimeout(task);
+		const { port1, port2 } = new MessageChannel();
+		port1.onmessage = () => {
+			port1.close();
+			task();
+		};
+		port2.postMessage(void 0);
+	}
+	const painter = new Painter({ isForStores: false });
+	const storePainter = new Painter({ isForStores: true });
 	// src/status.ts
 	function watchStatus(connection, onStatus, options = {}) {
 		checkConnection(connection);
@@ -735,27 +905,38 @@
 			shown = condition;
 			guard(onError ?? monitor.onError, "watchStatus", () => onStatus(condition.status, condition.error));
 		};
-		monitor.listeners.add(listener);
-		monitor.changed();
-		return () => void monitor.listeners.delete(listener);
+		return monitor.listen(listener);
 	}
 	function createStatusStore(connection) {
 		let snapshot = Object.freeze({
 			status: "reconnecting",
-			error: void 0
+			error: void 0,
+			pending: 0
 		});
 		return {
 			get: () => snapshot,
-			subscribe: (listener) => watchStatus(connection, (status, error) => {
-				if (!looksSame({
-					status,
-					error
-				}, snapshot)) snapshot = Object.freeze({
-					status,
-					error
-				});
-				listener();
-			})
+			subscribe(onChange) {
+				const monitor = monitorOf(connection);
+				let given;
+				const notify = () => {
+					if (given === snapshot || !monitor.listeners.has(listener)) return;
+					given = snapshot;
+					guard(monitor.onError, "watchStatus", onChange);
+				};
+				const listener = ({ status, error }) => {
+					const { pending } = monitor;
+					if (!looksSame({
+						status,
+						error
+					}, snapshot) || pending !== snapshot.pending) snapshot = Object.freeze({
+						status,
+						error,
+						pending
+					});
+					if (given !== snapshot) storePainter.request(notify);
+				};
+				return monitor.listen(listener);
+			}
 		};
 	}
 	// src/stream.ts
@@ -932,7 +1113,8 @@
 			this.#method = invocation[0];
 			this.#onValue = onValue;
 			this.#options = options;
-			this.#cursor = { position: options.after || this.#start };
+			const kept = options.cursor ?? {};
+			this.#cursor = Object.assign(kept, { position: kept.position ?? (options.after || this.#start) });
 			this.#stream = new Stream(connection, this.#method, options, this);
 			this.#stream.resume();
 		}
@@ -1020,30 +1202,6 @@
 			});
 		}
 	};
-	// src/painter.ts
-	const minPause = 10, maxPause = 250;
-	var Painter = class {
-		#due = new Set();
-		#debt = 0;
-		#idleSince = 0;
-		#isPausing = false;
-		request(draw) {
-			this.#due.add(draw);
-			if (!this.#isPausing) this.#drawAll();
-		}
-		#drawAll() {
-			const startedAt = performance.now();
-			const draws = [...this.#due];
-			this.#due.clear();
-			for (const draw of draws) draw();
-			const endedAt = performance.now();
-			this.#debt = Math.min(maxPause, Math.max(0, this.#debt - (startedAt - this.#idleSince)) + endedAt - startedAt);
-			this.#idleSince = endedAt;
-			this.#isPausing = this.#debt >= minPause;
-			if (this.#isPausing) setTimeout(() => this.#drawAll(), this.#debt);
-		}
-	};
-	const painter = new Painter();
 	// src/patch.ts
 	const isParent = (node) => typeof node === "object" && node !== null;
 	const isIndex = (key) => /^(0|[1-9]\d*)$/.test(key);
@@ -1197,9 +1355,6 @@
 			this.#held = [];
 			this.#settle();
 		}
-		holds(call) {
-			return this.#held.some((each) => compare(each, call) === "has");
-		}
 		stopHolding() {
 			const newest = this.#held.at(-1);
 			for (const call of this.#calls) if (newest && compare(newest, call) === "may have") call.change = void 0;
@@ -1247,6 +1402,7 @@
 		#error;
 		#hold = {};
 		#hasPlainViews = false;
+		#isRefused = false;
 		#revision = 0;
 		constructor(connection, room) {
 			this.#connection = connection;
@@ -1322,11 +1478,15 @@
 					view = applyPatch(view, patch);
 					this.#hasPlainViews = isPlain;
 					this.#error = void 0;
+					this.#isRefused = false;
 					this.#state.received(view, version);
 					this.#show();
 				},
 				fail: (error) => {
-					if (this.#stream?.condition.status === "refused") this.#state.clear();
+					if (this.#stream?.condition.status === "refused") {
+						this.#isRefused = true;
+						this.#state.clear();
+					}
 					for (const wait of this.#waits) if (wait.call.reply.stream < this.#state.stream) this.#endWait(wait);
 					this.#setError(error);
 					this.#report(error);
@@ -1345,6 +1505,7 @@
 			for (const wait of this.#waits) this.#endWait(wait);
 			if (this.#watches.size > 0) return clearTimeout(this.#hold.timer);
 			this.#error = void 0;
+			this.#isRefused = false;
 			this.#state.clear();
 			this.#show();
 		}
@@ -1370,14 +1531,15 @@
 			if (view !== this.snapshot.view || this.#error !== this.snapshot.error) {
 				this.snapshot = view === void 0 && !this.#error ? noView : Object.freeze({
 					view,
-					error: this.#error
+					error: this.#error,
+					...this.#isRefused && { isRefused: true }
 				});
 				this.#revision++;
 			}
 			if (heldBehind !== this.#hold.behind) this.#restartHold();
 			for (const wait of this.#waits) if (wait.call.isShown) wait.revision ??= this.#revision;
 			for (const watch of [...this.#watches].filter((each) => each.revision < this.#revision)) if (isUrgent) watch.draw();
-			else painter.request(watch.draw);
+			else (watch.isStore ? storePainter : painter).request(watch.draw);
 			this.#endWaits();
 			if (this.#state.needsNewStream) this.#stream?.reopen();
 		}
@@ -1421,7 +1583,6 @@
 			if (!version) wait.resolve();
 			if (!this.#waits.has(wait)) return;
 			const expire = () => {
-				if (this.#state.holds(call)) this.#state.stopHolding();
 				this.#endWait(wait);
 				this.#show({ isUrgent: true });
 			};
@@ -1579,9 +1740,12 @@
 	}
 	// src/rooms.ts
 	function connectRooms(url, options = {}) {
-		const { onError, signalR = globalThis.signalR, ...urlOptions } = options;
+		const { onError, confirmUnload = true, signalR = globalThis.signalR, ...urlOptions } = options;
 		if (typeof signalR?.HubConnectionBuilder !== "function") throw new Error("connectRooms needs Microsoft's SignalR client. Install @microsoft/signalr, or load /clusteractors/signalr.js first.");
-		const connection = new signalR.HubConnectionBuilder().withUrl(url, withConnectTimeout(urlOptions)).withAutomaticReconnect(retryForever).build();
+		const { connection, unusable } = buildConnection(signalR.HubConnectionBuilder, url, urlOptions);
+		const queue = queueOf(connection);
+		queue.confirmUnload = confirmUnload;
+		queue.onActivity = createCookieRenewal(() => connection.baseUrl, urlOptions);
 		const monitor = monitorOf(connection);
 		monitor.onError = onError;
 		monitor.isManaged = true;
@@ -1593,7 +1757,8 @@
 		}).catch(() => {
 			if (!closing.signal.aborted) timer = setTimeout(start, maxRetryWindow);
 		});
-		start();
+		if (unusable) monitor.end(unusable);
+		else start();
 		return {
 			...roomsOf(connection),
 			connection,
@@ -1604,6 +1769,19 @@
 				return connection.stop();
 			}
 		};
+	}
+	function buildConnection(Builder, url, options) {
+		const build = (address) => new Builder().withUrl(address, withConnectTimeout(options)).withAutomaticReconnect(retryForever).build();
+		try {
+			return { connection: build(url) };
+		} catch (cause) {
+			if (!needsPage(cause)) throw cause;
+			const unusable = new Error(`The address "${url}" is relative, which works only in a page. Pass connectRooms one that begins with http.`, { cause });
+			return {
+				connection: build("http://unused.invalid/"),
+				unusable
+			};
+		}
 	}
 	const clientOf = perConnection((connection) => ({
 		get: createRoomCache(connection),

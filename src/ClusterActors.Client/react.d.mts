@@ -13,6 +13,7 @@ interface HistoryState<TEntry> {
 /**
  * Returns the newest view of a room, with the page's optimistic changes. `view` is undefined until the first one has arrived.
  * It is undefined again while the room refuses the user, and `error` is then the refusal. Any other failure leaves the last view.
+ * If rendering is slow, the views in between are skipped.
  */
 export declare function useView<TView>(room: RoomView<TView>): ViewState<TView>;
 /**
@@ -27,7 +28,7 @@ export declare function useHistory<TEntry>(room: RoomHistory<TEntry>, options?: 
  * The list is empty at first, and while the room refuses the user. Failures go to the console.
  */
 export declare function usePresence(room: RoomPresence): readonly string[];
-/** Returns the status of the connection and of all its streams. Pass the result of `connectRooms` or `roomsOf`. */
+/** Returns the status of the connection and of all its streams, and the number of pending calls. Pass the result of `connectRooms` or `roomsOf`. */
 export declare function useStatus(rooms: {
   readonly status: LiveStore<StatusState>;
 }): StatusState;

@@ -1,5 +1,52 @@
 // Generated from src/ClusterActors.Client/typescript of ClusterActors (Apache-2.0). Do not edit.
 import { useMemo, useSyncExternalStore } from "react";
+// src/painter.ts
+const minPause = 10, maxPause = 250;
+var Painter = class {
+	#isForStores;
+	#due = new Set();
+	#debt = 0;
+	#idleSince = 0;
+	#isPausing = false;
+	constructor({ isForStores }) {
+		this.#isForStores = isForStores;
+	}
+	request(draw) {
+		this.#due.add(draw);
+		if (!this.#isPausing) this.#drawAll();
+	}
+	#drawAll() {
+		this.#isPausing = this.#isForStores && this.#due.size > 0;
+		if (this.#due.size === 0) return;
+		const startedAt = performance.now();
+		const draws = [...this.#due];
+		this.#due.clear();
+		for (const draw of draws) draw();
+		if (this.#isForStores) queueMicrotask(() => this.#pause(startedAt));
+		else this.#pause(startedAt);
+	}
+	#pause(startedAt) {
+		const endedAt = performance.now();
+		this.#debt = Math.min(maxPause, Math.max(0, this.#debt - (startedAt - this.#idleSince)) + endedAt - startedAt);
+		this.#idleSince = endedAt;
+		this.#isPausing = this.#debt >= minPause || this.#isForStores;
+		if (this.#debt >= minPause) setTimeout(() => this.#drawAll(), this.#debt);
+		else if (this.#isForStores) queueTask(() => this.#drawAll());
+	}
+};
+function queueTask(task) {
+	const { setImmediate } = globalThis;
+	if (setImmediate) return setImmediate(task);
+	if (typeof MessageChannel === "undefined") return void setTimeout(task);
+	const { port1, port2 } = new MessageChannel();
+	port1.onmessage = () => {
+		port1.close();
+		task();
+	};
+	port2.postMessage(void 0);
+}
+new Painter({ isForStores: false });
+const storePainter = new Painter({ isForStores: true });
 // src/react/stream-store.ts
 const none = Object.freeze([]);
 const isRefusal = (status, error) => status === "refused" && error?.statusCode === void 0;
@@ -7,9 +54,12 @@ function createStreamStore(initial, open) {
 	const listeners = new Set();
 	let value = initial;
 	let stop;
+	function notify() {
+		for (const listener of listeners) listener();
+	}
 	function set(next) {
 		value = next;
-		for (const listener of listeners) listener();
+		storePainter.request(notify);
 	}
 	function stopIfUnused() {
 		if (listeners.size > 0 || !stop) return;
@@ -62,9 +112,22 @@ var EntryList = class {
 		this.#edits.clear();
 	}
 };
+// src/react/last-value.ts
+function rememberLast(source, initial, merge) {
+	let seen = initial, shown = initial;
+	return {
+		subscribe: source.subscribe,
+		get() {
+			const next = source.get();
+			if (next !== seen) [seen, shown] = [next, merge(next, shown)];
+			return shown;
+		}
+	};
+}
 // src/react/history-store.ts
 function createHistoryStore(room, last) {
 	let list = new EntryList();
+	let cursor = {};
 	let show = () => {};
 	function loadOlder() {
 		const own = list;
@@ -84,7 +147,7 @@ function createHistoryStore(room, last) {
 		loadOlder,
 		error: void 0
 	};
-	return createStreamStore(initial, (set) => {
+	return [rememberLast(createStreamStore(initial, (set) => {
 		let error;
 		let isRefused = false;
 		show = () => set(isRefused ? {
@@ -105,6 +168,7 @@ function createHistoryStore(room, last) {
 			value
 		})), {
 			last,
+			cursor,
 			onReplaced: showing((value, number) => list.edit(number, {
 				number,
 				value
@@ -122,30 +186,48 @@ function createHistoryStore(room, last) {
 			})
 		});
 		return () => {
-			list = new EntryList();
 			stop();
+			if (isRefused) [list, cursor] = [new EntryList(), {}];
 		};
-	});
+	}), initial, (next, shown) => next === initial ? shown : next), initial];
 }
 // src/react/presence-store.ts
+const unknownUsers = Object.freeze([]);
 const stores = new WeakMap();
 function presenceStoreOf(room) {
-	if (!stores.has(room)) stores.set(room, createStreamStore(none, (set) => room.presence(set, { onStatus: (status, error) => isRefusal(status, error) && set(none) })));
+	if (!stores.has(room)) stores.set(room, createStreamStore(unknownUsers, (set) => room.presence(set, { onStatus: (status, error) => isRefusal(status, error) && set(none) })));
 	return stores.get(room);
 }
 // src/react/hooks.ts
-const useStore = ({ subscribe, get }) => useSyncExternalStore(subscribe, get, get);
+const noView = Object.freeze({
+	view: void 0,
+	error: void 0
+});
+const connecting = Object.freeze({
+	status: "reconnecting",
+	error: void 0,
+	pending: 0
+});
+const useStore = ({ subscribe, get }, initial) => useSyncExternalStore(subscribe, get, () => initial);
+function mergeViews(next, shown) {
+	if (next.view !== void 0 || next.isRefused) return next;
+	return next.error ? Object.freeze({
+		view: shown.view,
+		error: next.error
+	}) : shown;
+}
 function useView(room) {
-	return useStore(room.view);
+	return useStore(useMemo(() => rememberLast(room.view, noView, mergeViews), [room.view]), noView);
 }
 function useHistory(room, options = {}) {
 	const { last = 50 } = options;
-	return useStore(useMemo(() => createHistoryStore(room, last), [room, last]));
+	return useStore(...useMemo(() => createHistoryStore(room, last), [room, last]));
 }
 function usePresence(room) {
-	return useStore(presenceStoreOf(room));
+	const store = useMemo(() => rememberLast(presenceStoreOf(room), unknownUsers, (next, shown) => next === unknownUsers ? shown : next), [room]);
+	return useStore(store, unknownUsers);
 }
 function useStatus(rooms) {
-	return useStore(rooms.status);
+	return useStore(rooms.status, connecting);
 }
 export { useHistory, usePresence, useStatus, useView };

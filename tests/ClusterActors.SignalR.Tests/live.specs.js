@@ -2,6 +2,7 @@
 // usage: node live.specs.js SIGNALR_JS LIVE_JS
 const assert = require("node:assert/strict");
 const { test } = require("node:test");
+const { runInNewContext } = require("node:vm");
 const { clock, createServer, snapshot, until } = require("./scripted-hub.js");
 
 const { watch, follow, command, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
@@ -484,6 +485,13 @@ test("An argument that JSON would change, or that is too deep for the server, is
   class Line {
     price = -Infinity;
   }
+  class Secret {
+    #text = "hidden";
+    get text() { return this.#text; }
+  }
+  class Ping {
+    describe() {}
+  }
 
   for (const [argument, message] of [
     [NaN, /Argument 2 is NaN/],
@@ -491,15 +499,27 @@ test("An argument that JSON would change, or that is too deep for the server, is
     [{ due: new Date("soon") }, /\$\.due is an invalid date/],
     [{ hours: new Map([["Monday", 8]]) }, /\$\.hours is a Map/],
     [new Set(["a"]), /is a Set/],
+    [new FormData(), /\$ is a FormData, which JSON turns into \{\}\. Convert it with Object\.fromEntries/],
+    [{ query: new URLSearchParams("a=1") }, /\$\.query is a URLSearchParams/],
+    [{ photo: new File(["a"], "a.png") }, /\$\.photo is a File/],
+    [[new ArrayBuffer(1)], /\$\[0\] is an ArrayBuffer/],
+    [{ note: Promise.resolve("a") }, /is a Promise.*Await it/],
+    [{ tags: ["a"].values() }, /is an Array Iterator.*Array\.from/],
+    [new Error("a"), /is an Error/],
+    [/a/, /is a RegExp/],
+    [new Secret(), /is a Secret/],
+    [Object.create({ inherited: 1 }), /is an Object/],
     [nested(63), /over 62 levels/],
   ]) {
     await assert.rejects(command(server.connection, "Pay", ["id", argument], { timeout: 1000 }), { code: "invalid-argument", mayHaveHappened: false, message });
   }
-  const valid = command(server.connection, "Pay", [nested(62), { due: new Date(0), note: undefined, none: { toJSON: () => null }, large: 1e300 }]);
+  const empty = [{}, [], Object.create(null), new Ping(), runInNewContext("({})"), new Proxy({}, {}), new String(""), new URL("http://a/")];
+  const valid = command(server.connection, "Pay", [nested(62), { due: new Date(0), note: undefined, none: { toJSON: () => null }, large: 1e300 }, empty]);
   const { args, reply } = await server.call(0);
   reply(1);
 
   assert.deepEqual(args[1], { due: "1970-01-01T00:00:00.000Z", none: null, large: 1e300 });
+  assert.deepEqual(args[2], [{}, [], {}, {}, {}, {}, "", "http://a/"]);
   assert.equal(await valid, 1);
 });
 
@@ -574,4 +594,16 @@ test("A command ends with its signal, and refuses bad arguments", async context 
   await assert.rejects(command(connection, "Pay", [], { signal: AbortSignal.abort("Gone.") }), { message: "Gone.", mayHaveHappened: false });
   await assert.rejects(command(connection, "Pay", "a"), { name: "TypeError", mayHaveHappened: false });
   await assert.rejects(command(connection, "Pay", [], { timeout: Infinity }), { name: "RangeError", mayHaveHappened: false });
+});
+
+test("A follower with the cursor of an earlier one continues there, and notices another history", async context => {
+  const [cursor, firsts] = [{}, []];
+  const earlier = await begin(context, follow, { last: 50, cursor });
+  earlier.stream.send({ number: 7, value: "a", historyId: "a" });
+  earlier.stop();
+
+  const { server, stream, values } = await begin(context, follow, { last: 50, cursor, onTrimmed: first => firsts.push(first) });
+  stream.send({ number: 8, value: "b", historyId: "b" });
+
+  assert.deepEqual([stream.args, (await server.accept()).args, firsts, values], [["id", 7], ["id", -50], [1], []]);
 });

@@ -2,9 +2,9 @@
 // usage: node room-client.specs.js SIGNALR_JS LIVE_JS
 const assert = require("node:assert/strict");
 const { test } = require("node:test");
-const { createServer, snapshot, until } = require("./scripted-hub.js");
+const { clock, createServer, snapshot, until } = require("./scripted-hub.js");
 
-const { connectRooms, roomsOf, startWithRetry } = ClusterActors;
+const { command, connectRooms, roomsOf, startWithRetry } = ClusterActors;
 
 const proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server. HubException: ";
 const noResult = `${proof}The room has given no result. (outcome-unknown)`;
@@ -36,6 +36,24 @@ async function begin(context, callback) {
   stream.send(item(0, []));
   await idle();
   return { server, rooms, board, views, errors, stop, stream };
+}
+
+function connect(server, options) {
+  const builder = { withUrl: () => builder, withAutomaticReconnect: () => builder, build: () => server.connection };
+  return connectRooms("/rooms", { signalR: { HubConnectionBuilder: class { constructor() { return builder; } } }, ...options });
+}
+
+/** Gives the global object the events of a window. The returned function raises one, and tells whether it was cancelled. */
+function useWindow(context) {
+  const events = new EventTarget();
+  const members = {
+    addEventListener: events.addEventListener.bind(events),
+    removeEventListener: events.removeEventListener.bind(events),
+    location: new URL("http://app.test/"),
+  };
+  Object.assign(globalThis, members);
+  context.after(() => Object.keys(members).forEach(name => delete globalThis[name]));
+  return type => !events.dispatchEvent(new Event(type, { cancelable: true }));
 }
 
 // Timers of a second or more wait for the returned function.
@@ -261,6 +279,7 @@ test("A store shares the stream, survives strict mode, and shows a refusal in pl
   stream.end("You are no member. (forbidden)");
   await until(() => board.view.get().error);
   assert.deepEqual([board.view.get().view, board.view.get().error.code, errors], [undefined, "forbidden", []]);
+  assert.equal(board.view.get().isRefused, true);
 
   const joined = board.call("Join");
   (await server.call(0)).reply({ epoch: 1, version: 1 });
@@ -326,9 +345,7 @@ test("Older entries come oldest first, also through a reconnect, and a refusal r
 test("connectRooms tries again after a failure and a denial, and close ends its calls", async context => {
   const elapse = holdLongTimers(context);
   const [server, errors] = [createServer(context, "down", "Status code '401'", "Status code '401'"), []];
-  const builder = { withUrl: () => builder, withAutomaticReconnect: () => builder, build: () => server.connection };
-  const signalR = { HubConnectionBuilder: class { constructor() { return builder; } } };
-  const rooms = connectRooms("/rooms", { signalR, onError: error => errors.push(error.code) });
+  const rooms = connect(server, { onError: error => errors.push(error.code) });
   context.after(rooms.status.subscribe(() => {}));
   const [first, second] = [rooms.get("board", "a").call("Add"), track(rooms.get("board", "a").call("Add"))];
   await until(() => rooms.status.get().status === "refused");
@@ -341,4 +358,147 @@ test("connectRooms tries again after a failure and a denial, and close ends its 
   await assert.rejects(rooms.get("board", "a").call("Add"), { code: "closed", mayHaveHappened: false });
   await assert.rejects(rooms.get("board", "a").older(), { code: "closed" });
   assert.deepEqual([second.outcome, rooms.status.get().error.code, errors], [{ code: "closed" }, "closed", ["unavailable", "unauthorized"]]);
+});
+
+test("An optimistic change stays for its whole time, although an earlier call has stopped waiting for its view", async context => {
+  const elapse = holdLongTimers(context);
+  const { server, board, views, stream } = await begin(context);
+  const [first, second] = ["a", "b"].map(card => track(board.call("Add", {}, add(card))));
+  (await server.call(0)).reply({ epoch: 1, version: 1 });
+  stream.send(item(2, ["a", "other"]));
+  await idle();
+
+  elapse(10000);
+  await idle();
+  assert.deepEqual([views.at(-1), first.outcome, second.outcome], [["a", "b"], { value: undefined }, undefined]);
+
+  (await server.call(1)).reply({ epoch: 1, version: 3 });
+  stream.send(item(3, ["a", "other", "b"]));
+  await until(() => second.outcome);
+  assert.deepEqual(views.at(-1), ["a", "other", "b"]);
+});
+
+test("A call that has only waited behind others names the page's queue, and one without a connection names the server", async context => {
+  const elapse = holdLongTimers(context);
+  const server = createServer(context);
+  const board = roomsOf(server.connection).get("board", "a");
+  await assert.rejects(board.call("Add", {}, { timeout: 1 }), { message: /the server was not available/ });
+  await startWithRetry(server.connection);
+  const ahead = Array.from({ length: 32 }, () => board.call("Add").catch(error => error.code));
+  const queued = board.call("Add", {}, { timeout: 60000 });
+  await server.call(31);
+
+  elapse(60000);
+
+  await assert.rejects(queued, { code: "unavailable", mayHaveHappened: false, message: /^board.Add: it has waited in the page's queue/ });
+  elapse(120000);
+  assert.deepEqual(new Set(await Promise.all(ahead)), new Set(["outcome-unknown"]));
+});
+
+test("The browser asks before it unloads a page with a pending call or command, unless the page turns that off", async context => {
+  const raise = useWindow(context);
+  for (const [ofConnection, ofCall, asks] of [[undefined, undefined, true], [undefined, false, false], [false, undefined, false], [false, true, true]]) {
+    const server = createServer(context);
+    const rooms = connect(server, { confirmUnload: ofConnection });
+    const options = { confirmUnload: ofCall };
+    assert.equal(raise("beforeunload"), false);
+    const call = rooms.get("board", "a").call("Add", {}, options);
+    assert.equal(raise("beforeunload"), asks);
+    const attempt = await server.call(0);
+    const refused = command(rooms.connection, "Pay", [], options);
+    attempt.reply({});
+    await call;
+    assert.equal(raise("beforeunload"), asks);
+    (await server.call(1)).fail(`${proof}No. ()`);
+    await assert.rejects(refused);
+    assert.equal(raise("beforeunload"), false);
+  }
+});
+
+test("The status counts the pending calls, and follows the browser's network until the connection proves it wrong", async context => {
+  const elapse = holdLongTimers(context);
+  const raise = useWindow(context);
+  const { server, rooms } = await begin(context);
+  let shown;
+  context.after(rooms.status.subscribe(() => {
+    const { status, pending } = rooms.status.get();
+    shown = `${status} ${pending}`;
+  }));
+  const shows = async expected => {
+    for (let round = 0; round < 3; round++) await idle();
+    assert.equal(shown, expected);
+  };
+  await shows("live 0");
+  raise("offline");
+  const calls = ["b", "c"].map(id => rooms.get("board", id).call("Add"));
+  await shows("reconnecting 2");
+  raise("online");
+  await shows("live 2");
+  for (const index of [0, 1]) (await server.call(index)).reply({});
+  await Promise.all(calls);
+
+  raise("offline");
+  await shows("reconnecting 0");
+  elapse(21000);
+  await shows("live 0");
+});
+
+test("A store's listener is called once per task, and pauses if the render after it is slow", async context => {
+  const { board, stop, stream } = await begin(context);
+  const rendered = [];
+  let renderTime = 0;
+  context.after(board.view.subscribe(() => queueMicrotask(() => {
+    clock.now += renderTime;
+    rendered.push(board.view.get().view);
+  })));
+  stop();
+  await idle();
+
+  for (const view of [1, 2, 3]) {
+    stream.send(item(view, view));
+    await Promise.resolve();
+  }
+  await until(() => rendered.at(-1) === 3);
+  assert.deepEqual(rendered.splice(0), [[], 1, 3]);
+
+  await idle();
+  renderTime = 500;
+  const pauses = context.mock.method(globalThis, "setTimeout", () => {});
+  for (const view of [4, 5, 6]) {
+    stream.send(item(view, view));
+    await idle();
+  }
+  pauses.mock.restore();
+  renderTime = 0;
+  clock.now += 250;
+  const [[endPause, pause]] = pauses.mock.calls.map(call => call.arguments);
+  endPause();
+  await idle();
+  assert.deepEqual([rendered, pause], [[4, 6], 250]);
+});
+
+test("Calls renew a cookie in time and ever more rarely, and a page with a token makes no request", async context => {
+  useWindow(context);
+  let now = 1e12;
+  context.mock.method(Date, "now", () => now);
+  const requests = [];
+  context.mock.method(globalThis, "fetch", async (url, { method, credentials }) => requests.push({ age: now - 1e12, url, method, credentials }));
+  const pages = [{}, { accessTokenFactory: () => "token" }].map(options => {
+    const server = createServer(context);
+    server.transport.baseUrl = "http://app.test/rooms?tenant=a";
+    return { server, board: connect(server, options).get("board", "a") };
+  });
+
+  for (let index = 0; index < 200; index++, now += 3000) {
+    for (const { server, board } of pages) {
+      const call = board.call("Add");
+      (await server.call(index)).reply({});
+      await call;
+    }
+  }
+
+  const url = "http://app.test/rooms/negotiate?tenant=a&negotiateVersion=renew-cookie";
+  assert.deepEqual(requests[0], { age: 6000, url, method: "POST", credentials: "include" });
+  assert.ok(requests.length > 10 && requests.length < 20, `${requests.length} requests`);
+  assert.ok(requests.slice(1).every(({ age }, index) => age > requests[index].age && age - requests[index].age <= age / 2));
 });

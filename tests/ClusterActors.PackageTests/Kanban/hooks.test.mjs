@@ -4,11 +4,14 @@ import { test } from "node:test";
 import { connectRooms } from "clusteractors";
 import { useHistory, usePresence, useStatus, useView } from "clusteractors/react";
 import { JSDOM } from "jsdom";
-import { act, createElement, StrictMode } from "react";
-import { createRoot } from "react-dom/client";
+import { act, Activity, createElement, StrictMode } from "react";
+import { createRoot, hydrateRoot } from "react-dom/client";
 import { renderToString } from "react-dom/server";
 
 Object.assign(globalThis, { window: new JSDOM().window, IS_REACT_ACT_ENVIRONMENT: true });
+
+// Rendering takes no time, also on a busy machine, so the hooks never pause.
+performance.now = () => 0;
 
 const forbidden = Object.assign(new Error("No access."), { code: "forbidden" });
 
@@ -23,10 +26,37 @@ function fakeRoom() {
   return room;
 }
 
+/** Returns a store that a test sets. Like that of a view, it forgets its value when it has no listener. */
+function fakeStore(initial) {
+  const listeners = new Set();
+  let value = initial;
+  return {
+    get: () => value,
+    set: next => act(async () => {
+      value = next;
+      listeners.forEach(listener => listener());
+    }),
+    subscribe(listener) {
+      listeners.add(listener);
+      return () => {
+        listeners.delete(listener);
+        if (listeners.size === 0) value = initial;
+      };
+    },
+  };
+}
+
+const noView = { view: undefined, error: undefined };
+
 async function mount(useHook, room) {
   const root = createRoot(window.document.createElement("div"));
   const page = {
-    render: each => act(async () => root.render(createElement(StrictMode, null, createElement(Component, { room: each })))),
+    render: (each, mode = "visible") =>
+      act(async () => root.render(createElement(StrictMode, null, createElement(Activity, { mode }, createElement(Component, { room: each }))))),
+    async hideAndShow() {
+      await page.render(room, "hidden");
+      await page.render(room);
+    },
     unmount: () => act(async () => root.unmount()),
   };
   function Component({ room }) {
@@ -165,13 +195,75 @@ test("components share one presence, which a refusal empties and the last of the
   assert.equal(stream.isOpen, false);
 });
 
-test("rendering on a server shows the state before the first view", async () => {
-  const rooms = connectRooms("http://127.0.0.1/rooms", { httpClient: { send: () => Promise.reject(new Error("Offline.")) }, logger: 6, onError() {} });
+test("a component that was hidden keeps its view until a new one or a refusal arrives, and a new component begins without one", async () => {
+  const room = { view: fakeStore(noView) };
+  const page = await mount(useView, room);
+  await room.view.set({ view: "draft", error: undefined });
+
+  await page.hideAndShow();
+  assert.deepEqual([page.result.view, (await mount(useView, room)).result.view], ["draft", undefined]);
+
+  const failure = new Error("Try later.");
+  await room.view.set({ view: undefined, error: failure });
+  assert.deepEqual(page.result, { view: "draft", error: failure });
+  await room.view.set({ view: undefined, error: forbidden, isRefused: true });
+  assert.deepEqual([page.result.view, page.result.error], [undefined, forbidden]);
+  await room.view.set({ view: "again", error: undefined });
+  await page.render({ view: fakeStore(noView) });
+  assert.equal(page.result.view, undefined);
+});
+
+test("a component that was hidden keeps its users until a new list arrives", async () => {
+  const room = fakeRoom();
+  const page = await mount(usePresence, room);
+  await act(async () => room.streams[0].next(["ann"]));
+
+  await page.hideAndShow();
+  assert.deepEqual([room.streams.map(each => each.isOpen), page.result], [[false, true], ["ann"]]);
+
+  await act(async () => room.streams[1].next([]));
+  assert.deepEqual(page.result, []);
+});
+
+test("a component that was hidden continues its entries, unless the room had refused it", async () => {
+  const { room, page } = await mountHistory(8, 9);
+
+  await page.hideAndShow();
+  assert.deepEqual([page.result.entries, room.streams[1].cursor === room.streams[0].cursor], [entriesOf(8, 9), true]);
+  await act(async () => room.streams[1].next("line 10", 10));
+  assert.deepEqual(page.result.entries, entriesOf(8, 9, 10));
+
+  await act(async () => room.streams[1].onStatus("refused", forbidden));
+  await page.hideAndShow();
+  await act(async () => room.streams[2].onStatus("live"));
+  assert.deepEqual([page.result.entries, room.streams[2].cursor === room.streams[1].cursor], [[], false]);
+});
+
+test("a server renders the state before the first view, and its rooms explain why they do nothing else", async () => {
+  const rooms = connectRooms("/rooms");
   const room = rooms.get("board", "a");
   const Component = () => JSON.stringify([useView(room).view, useHistory(room).entries, usePresence(room), useStatus(rooms).status === "reconnecting"]);
 
-  const html = renderToString(createElement(Component));
-  await rooms.close();
+  assert.equal(renderToString(createElement(Component)), "[null,[],[],true]");
 
-  assert.equal(html, "[null,[],[],true]");
+  const relative = { code: "closed", message: /"\/rooms" is relative/ };
+  await assert.rejects(room.call("Add"), { ...relative, mayHaveHappened: false });
+  await assert.rejects(new Promise((_, onError) => room.watch(assert.fail, { onError })), relative);
+  await assert.rejects(new Promise((_, onError) => room.follow(assert.fail, { onError })), relative);
+});
+
+test("hydration matches the server's page, although data has arrived before it", async () => {
+  const room = Object.assign(fakeRoom(), { view: fakeStore(noView) });
+  const rooms = { status: fakeStore({ status: "reconnecting", error: undefined, pending: 0 }) };
+  const Component = () => createElement("p", null, `${useView(room).view} ${usePresence(room)} ${useStatus(rooms).status}`);
+  const container = Object.assign(window.document.createElement("div"), { innerHTML: renderToString(createElement(Component)) });
+  await mount(usePresence, room);
+  await act(async () => room.streams[0].next(["ann"]));
+  await room.view.set({ view: "plan", error: undefined });
+  await rooms.status.set({ status: "live", error: undefined, pending: 0 });
+  const errors = [];
+
+  await act(async () => hydrateRoot(container, createElement(Component), { onRecoverableError: error => errors.push(error.message) }));
+
+  assert.deepEqual([container.textContent, errors], ["plan ann live", []]);
 });

@@ -203,7 +203,7 @@ export type TreeInput = {
 /** The result of ClusterActors.roomsOf, for JSDoc in a page without the npm package. */
 export interface RoomClient {
   get<T extends keyof Rooms>(type: T, ...id: Rooms[T]["id"] extends null ? [] : [id: Rooms[T]["id"]]): RoomClientRef<Rooms[T]>;
-  readonly status: RoomClientStore<{ status: "live" | "reconnecting" | "refused"; error: RoomClientError | undefined }>;
+  readonly status: RoomClientStore<{ status: "live" | "reconnecting" | "refused"; error: RoomClientError | undefined; pending: number }>;
 }
 
 /** The result of ClusterActors.connectRooms. */
@@ -215,6 +215,7 @@ export interface ConnectedRoomClient extends RoomClient {
 export type RoomClientRef<R extends { calls: object }> = {
   call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">, RoomClientOptions & {
     optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
+    confirmUnload?: boolean;
   }>): Promise<PartOf<R["calls"][N], "reply">>;
 } & (R extends { view: infer V } ? {
   watch(onView: (view: V) => void, options?: RoomClientStreamOptions): () => void;

@@ -6,6 +6,7 @@ import { perConnection } from "./per-connection.ts";
 import { type Failure, failureOf, isClosing, isUnreadable, withAdvice } from "./sentences.ts";
 import { delayAfter, type Timer } from "./timing.ts";
 import type { HubConnectionLike } from "./types.ts";
+import { holdUnload } from "./unload.ts";
 import { CallInvoker, commandKey } from "./wire.ts";
 
 const maxCommandsInFlight = 32, maxCommands = 10000;
@@ -21,6 +22,7 @@ export interface PreparedCommand {
   readonly args: readonly unknown[];
   readonly timeout: number;
   readonly signal: AbortSignal | undefined;
+  readonly confirmUnload: boolean | undefined;
 }
 
 /** A command without an outcome. */
@@ -46,6 +48,7 @@ interface Entry extends PreparedCommand {
   isSuspect?: boolean;
   lastError?: unknown;
   delay?: Timer;
+  releaseUnload?: () => void;
 }
 
 // React Native has no global crypto.
@@ -63,6 +66,12 @@ export class Lane {
 
 /** Sends the commands of one connection, and repeats them until each has an outcome. */
 class CommandQueue {
+  /** The default of the commands' option. */
+  confirmUnload = true;
+
+  /** Called for each command that is given while there is a connection, with the time at which that began. */
+  onActivity: ((connectedAt: number) => void) | undefined;
+
   readonly #connection: HubConnectionLike;
   readonly #monitor: Monitor;
   readonly #logins: Logins;
@@ -70,7 +79,6 @@ class CommandQueue {
   readonly #commands = new Lane();
   readonly #busyRooms = new Set<Lane>();
   readonly #listener = () => this.#sendDue();
-  #count = 0;
   #callsInFlight = 0;
 
   // A call that is too large fails all calls of its connection. Those are then repeated one at a time, so that only it is given up.
@@ -85,7 +93,7 @@ class CommandQueue {
 
   /** Throws unless there is space for another command. */
   admit(): void {
-    if (this.#count >= maxCommands)
+    if (this.#monitor.pending >= maxCommands)
       throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
   }
 
@@ -102,6 +110,7 @@ class CommandQueue {
     signal?.addEventListener("abort", abort);
     this.#add(entry);
     this.#sendDue();
+    if (this.#isConnected && entry.login.knownAt !== undefined) this.onActivity?.(entry.login.knownAt);
     try {
       return await result;
     } finally {
@@ -214,13 +223,21 @@ class CommandQueue {
     const reason = withAdvice(describe(lastError ?? "There was no result in time."));
     const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown]
       : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"]
+      : this.#hasOnlyQueued(entry) ? ["it has waited in the page's queue behind earlier calls until its timeout. Nothing has changed.", "unavailable"]
       : ["the server was not available. Nothing has changed.", "unavailable"];
     this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
   }
 
+  /** Whether a command was never sent, although there has been a connection for it. */
+  #hasOnlyQueued({ phase, lastError, deadline }: Entry): boolean {
+    const { knownAt = Infinity } = this.#logins.current();
+    return phase === "waiting" && lastError === undefined && this.#isConnected && knownAt < deadline;
+  }
+
   #failAll(): void {
+    const reason = this.#monitor.unusable?.message ?? "the page has closed the connection.";
     for (const entry of [this.#commands, ...this.#busyRooms].flatMap(lane => [...lane.order.calls]))
-      this.#fail(entry, commandError(`${entry.method}: the page has closed the connection.`, "closed", entry.doubts > 0));
+      this.#fail(entry, commandError(`${entry.method}: ${reason}`, "closed", entry.doubts > 0));
   }
 
   #fail(entry: Entry, error: unknown): void {
@@ -231,16 +248,17 @@ class CommandQueue {
   #add(entry: Entry): void {
     entry.lane.order.calls.add(entry);
     if (entry.lane !== this.#commands) this.#busyRooms.add(entry.lane);
-    this.#count++;
-    this.#monitor.listeners.add(this.#listener);
-    this.#monitor.changed();
+    if (entry.confirmUnload ?? this.confirmUnload) entry.releaseUnload = holdUnload();
+    this.#monitor.pending++;
+    this.#monitor.listen(this.#listener);
   }
 
   #remove(entry: Entry): void {
     const { calls } = entry.lane.order;
     if (!calls.delete(entry)) return;
     if (calls.size === 0) this.#busyRooms.delete(entry.lane);
-    if (--this.#count === 0) this.#monitor.listeners.delete(this.#listener);
+    entry.releaseUnload?.();
+    if (--this.#monitor.pending === 0) this.#monitor.listeners.delete(this.#listener);
     this.#monitor.changed();
   }
 }

@@ -27,7 +27,7 @@ export async function command<TResult = any>(
 
 /** Checks a command. A repeat must have the same arguments, also if the page changes its objects meanwhile, so it copies them. */
 export function prepareCommand(connection: HubConnectionLike, method: string, args: readonly unknown[], options?: CommandOptions): PreparedCommand {
-  const { timeout = defaultCommandTimeout, signal } = options ?? {};
+  const { timeout = defaultCommandTimeout, signal, confirmUnload } = options ?? {};
   try {
     checkCommand(connection, method, args, timeout);
   } catch (error) {
@@ -37,7 +37,7 @@ export function prepareCommand(connection: HubConnectionLike, method: string, ar
   queueOf(connection).admit();
   try {
     checkInputs(args);
-    return { method, args: args.map(snapshotOf), timeout, signal };
+    return { method, args: args.map(snapshotOf), timeout, signal, confirmUnload };
   } catch (error) {
     throw unserializable(method, false, error);
   }

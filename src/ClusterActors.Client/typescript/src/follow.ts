@@ -62,7 +62,8 @@ class Follower<TValue> implements Reader {
     this.#method = invocation[0];
     this.#onValue = onValue;
     this.#options = options;
-    this.#cursor = { position: options.after || this.#start };
+    const kept: Partial<Cursor> = options.cursor ?? {};
+    this.#cursor = Object.assign(kept, { position: kept.position ?? (options.after || this.#start) });
     this.#stream = new Stream(connection, this.#method, options, this);
     this.#stream.resume();
   }

@@ -1,5 +1,5 @@
 import { guard, isThenable, type OnError, report } from "./callbacks.ts";
-import { painter } from "./painter.ts";
+import { painter, storePainter } from "./painter.ts";
 import { applyPatch, frozenCopy } from "./patch.ts";
 import { listenToStatus } from "./status.ts";
 import { type Reader, Stream } from "./stream.ts";
@@ -64,6 +64,9 @@ export class LiveView {
   #error: LiveError | undefined;
   #hold: { behind?: number; timer?: Timer } = {};
   #hasPlainViews = false;
+
+  // Whether a stream has been refused since the last view.
+  #isRefused = false;
 
   // It rises with each change of the snapshot.
   #revision = 0;
@@ -141,11 +144,15 @@ export class LiveView {
         view = applyPatch(view, patch);
         this.#hasPlainViews = isPlain;
         this.#error = undefined;
+        this.#isRefused = false;
         this.#state.received(view, version);
         this.#show();
       },
       fail: error => {
-        if (this.#stream?.condition.status === "refused") this.#state.clear();
+        if (this.#stream?.condition.status === "refused") {
+          this.#isRefused = true;
+          this.#state.clear();
+        }
 
         // A call may have ended the cause, so it waits for a stream from after its reply.
         for (const wait of this.#waits) {
@@ -169,6 +176,7 @@ export class LiveView {
     for (const wait of this.#waits) this.#endWait(wait);
     if (this.#watches.size > 0) return clearTimeout(this.#hold.timer);
     this.#error = undefined;
+    this.#isRefused = false;
     this.#state.clear();
     this.#show();
   }
@@ -200,7 +208,7 @@ export class LiveView {
   #show({ isUrgent = false } = {}): void {
     const { shown: view, heldBehind } = this.#state;
     if (view !== this.snapshot.view || this.#error !== this.snapshot.error) {
-      this.snapshot = view === undefined && !this.#error ? noView : Object.freeze({ view, error: this.#error });
+      this.snapshot = view === undefined && !this.#error ? noView : Object.freeze({ view, error: this.#error, ...this.#isRefused && { isRefused: true } });
       this.#revision++;
     }
     if (heldBehind !== this.#hold.behind) this.#restartHold();
@@ -209,7 +217,7 @@ export class LiveView {
     }
     for (const watch of [...this.#watches].filter(each => each.revision < this.#revision)) {
       if (isUrgent) watch.draw();
-      else painter.request(watch.draw);
+      else (watch.isStore ? storePainter : painter).request(watch.draw);
     }
     this.#endWaits();
     if (this.#state.needsNewStream) this.#stream?.reopen();
@@ -256,7 +264,6 @@ export class LiveView {
     if (!version) wait.resolve();
     if (!this.#waits.has(wait)) return;
     const expire = () => {
-      if (this.#state.holds(call)) this.#state.stopHolding();
       this.#endWait(wait);
       this.#show({ isUrgent: true });
     };

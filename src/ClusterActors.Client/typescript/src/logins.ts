@@ -9,6 +9,8 @@ import { userStream } from "./wire.ts";
 export interface Login {
   /** Undefined until the server has replied, and empty if it has no tags. */
   tag?: string;
+  /** When the server has replied. Commands can be sent from then on. */
+  knownAt?: number;
 }
 
 /** Asks the server for the user of each connection, so that a command can name the one who has given it. */
@@ -40,6 +42,7 @@ export class Logins {
     const monitor = monitorOf(this.#connection);
     const answer = (tag: string) => {
       login.tag ??= tag;
+      login.knownAt ??= Date.now();
       monitor.changed();
     };
     const askAgain = () => {

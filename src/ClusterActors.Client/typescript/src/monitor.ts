@@ -2,6 +2,7 @@ import { type OnError, report } from "./callbacks.ts";
 import { type Condition, reconnecting, refused, worstOf } from "./condition.ts";
 import { withCode } from "./errors.ts";
 import { claimLoss, endLoss } from "./losses.ts";
+import { Network } from "./network.ts";
 import { perConnection } from "./per-connection.ts";
 import { isClosedByServer, markDenial } from "./sentences.ts";
 import { type Timer, unref } from "./timing.ts";
@@ -47,13 +48,21 @@ export class Monitor {
   /** Whether the page has closed the connection for good. */
   isEnded = false;
 
+  /** Why the connection has been ended before its start. Each use of it fails with this error. */
+  unusable: Error | undefined;
+
+  /** The number of commands and calls without an outcome. */
+  pending = 0;
+
   readonly #connection: HubConnectionLike;
+  readonly #network: Network;
   #outage = reconnecting();
   #timer: Timer | undefined;
   #isUpdateDue = false;
 
   constructor(connection: HubConnectionLike) {
     this.#connection = connection;
+    this.#network = new Network(connection, () => this.changed());
     if (connection.serverTimeoutInMilliseconds === defaultServerTimeout) connection.serverTimeoutInMilliseconds = serverTimeout;
     connection.onreconnecting?.(error => {
       claimLoss(this);
@@ -73,9 +82,11 @@ export class Monitor {
     if (error) this.#report(error);
   }
 
-  end(): void {
+  end(unusable?: Error): void {
     this.closed();
+    if (unusable) this.#setOutage(refused(withCode(unusable, "closed")));
     this.isEnded = true;
+    this.unusable = unusable;
     this.#abandonStreams();
   }
 
@@ -88,6 +99,13 @@ export class Monitor {
     } else if (!wasDenied) {
       this.#setOutage(reconnecting(error));
     }
+  }
+
+  /** Returns a function that removes the listener. */
+  listen(listener: MonitorListener): () => void {
+    this.listeners.add(listener);
+    this.changed();
+    return () => void this.listeners.delete(listener);
   }
 
   /** Updates the streams and the listeners after the current step. */
@@ -111,7 +129,10 @@ export class Monitor {
   }
 
   #abandonStreams(): void {
-    for (const stream of this.streams) stream.abandon(this.#outage.error);
+    for (const stream of this.streams) {
+      if (this.unusable) stream.connectionFailed({ error: this.unusable, isRefusal: true, isUntold: () => true });
+      stream.abandon(this.#outage.error);
+    }
   }
 
   #update(): void {
@@ -131,7 +152,8 @@ export class Monitor {
       if (state === "Disconnected") unref(this.#timer);
     }
 
-    const outage = state === "Connected" ? undefined : this.#outage;
+    this.#network.follow(state === "Connected");
+    const outage = state === "Connected" ? this.#network.outage : this.#outage;
     const worst = outage ?? worstOf([...this.streams].filter(stream => stream.isLasting).map(stream => stream.condition));
     for (const listener of this.listeners) listener(worst, outage);
   }

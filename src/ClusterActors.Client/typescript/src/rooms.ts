@@ -1,9 +1,12 @@
 // The rooms of a hub that the server maps with MapRoomHub.
 import { checkConnection } from "./callbacks.ts";
+import { queueOf } from "./command-queue.ts";
 import { withConnectTimeout } from "./connect-timeout.ts";
+import { createCookieRenewal } from "./cookie-renewal.ts";
 import { monitorOf } from "./monitor.ts";
 import { perConnection } from "./per-connection.ts";
 import { createRoom, type Room } from "./room.ts";
+import { needsPage } from "./sentences.ts";
 import { retryForever, startWithRetry } from "./start.ts";
 import { createStatusStore } from "./status.ts";
 import { maxRetryWindow, type Timer } from "./timing.ts";
@@ -13,13 +16,18 @@ import type { AnyRooms, ConnectedRooms, ConnectOptions, HubConnectionLike, Offer
  * Connects to a hub that the server maps with `MapRoomHub`, and returns its rooms immediately. Calls and streams wait for the connection.
  * It has the time limits of `withConnectTimeout`, and retries until you call `close()`, also after a denial. Only a hub that refuses
  * the client ends the attempts. Pass the type `Rooms` of the generated file, so that the compiler checks each name, input, reply, view and entry.
+ *
+ * In a browser, calls renew a sliding cookie with an occasional request to the hub. Outside a page, as in server rendering, a relative `url`
+ * connects to nothing, and each call and stream fails with the code `closed`.
  */
 export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(url: string, options: ConnectOptions = {}): ConnectedRooms<TRooms> {
-  const { onError, signalR = (globalThis as ConnectOptions).signalR, ...urlOptions } = options;
+  const { onError, confirmUnload = true, signalR = (globalThis as ConnectOptions).signalR, ...urlOptions } = options;
   if (typeof signalR?.HubConnectionBuilder !== "function")
     throw new Error("connectRooms needs Microsoft's SignalR client. Install @microsoft/signalr, or load /clusteractors/signalr.js first.");
-  const connection: RoomConnection & { stop(): Promise<void> } =
-    new signalR.HubConnectionBuilder().withUrl(url, withConnectTimeout(urlOptions)).withAutomaticReconnect(retryForever).build();
+  const { connection, unusable } = buildConnection(signalR.HubConnectionBuilder, url, urlOptions);
+  const queue = queueOf(connection);
+  queue.confirmUnload = confirmUnload;
+  queue.onActivity = createCookieRenewal(() => connection.baseUrl, urlOptions);
   const monitor = monitorOf(connection);
   monitor.onError = onError;
   monitor.isManaged = true;
@@ -30,7 +38,8 @@ export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = 
   const start = () => startWithRetry(connection, { onError, signal: closing.signal }).catch(() => {
     if (!closing.signal.aborted) timer = setTimeout(start, maxRetryWindow);
   });
-  start();
+  if (unusable) monitor.end(unusable);
+  else start();
   return {
     ...roomsOf<TRooms>(connection),
     connection,
@@ -41,6 +50,23 @@ export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = 
       return connection.stop();
     },
   };
+}
+
+interface OwnConnection extends RoomConnection {
+  readonly baseUrl: string;
+  stop(): Promise<void>;
+}
+
+/** A server that renders a page also runs its call of connectRooms. It gets a connection that must not be started. */
+function buildConnection(Builder: new () => any, url: string, options: ConnectOptions): { connection: OwnConnection; unusable?: Error } {
+  const build = (address: string) => new Builder().withUrl(address, withConnectTimeout(options)).withAutomaticReconnect(retryForever).build();
+  try {
+    return { connection: build(url) };
+  } catch (cause) {
+    if (!needsPage(cause)) throw cause;
+    const unusable = new Error(`The address "${url}" is relative, which works only in a page. Pass connectRooms one that begins with http.`, { cause });
+    return { connection: build("http://unused.invalid/"), unusable };
+  }
 }
 
 const clientOf = perConnection(connection => ({ get: createRoomCache(connection), status: createStatusStore(connection) }));

@@ -6,6 +6,9 @@ const messageOf = (error: unknown): string => (error as Error | undefined)?.mess
 
 // Connections
 
+/** SignalR accepts a relative address only in a page. */
+export const needsPage = (error: unknown): boolean => /^Cannot resolve '/.test(messageOf(error));
+
 export const isClosedByServer = (error: unknown): boolean => /^Server returned an error on close/.test(messageOf(error));
 
 /**

@@ -2,6 +2,7 @@
 import { checkConnection, guard } from "./callbacks.ts";
 import { type Condition, looksSame } from "./condition.ts";
 import { type MonitoredStream, type MonitorListener, monitorOf } from "./monitor.ts";
+import { storePainter } from "./painter.ts";
 import type { HubConnectionLike, LiveError, LiveStatus, LiveStore, StatusState, StreamOptions, WatchOptions } from "./types.ts";
 
 /**
@@ -25,18 +26,27 @@ export function listenToStatus(connection: HubConnectionLike, stream: MonitoredS
     shown = condition;
     guard(onError ?? monitor.onError, "watchStatus", () => onStatus(condition.status, condition.error));
   };
-  monitor.listeners.add(listener);
-  monitor.changed();
-  return () => void monitor.listeners.delete(listener);
+  return monitor.listen(listener);
 }
 
 export function createStatusStore(connection: HubConnectionLike): LiveStore<StatusState> {
-  let snapshot: StatusState = Object.freeze({ status: "reconnecting", error: undefined });
+  let snapshot: StatusState = Object.freeze({ status: "reconnecting", error: undefined, pending: 0 });
   return {
     get: () => snapshot,
-    subscribe: listener => watchStatus(connection, (status, error) => {
-      if (!looksSame({ status, error }, snapshot)) snapshot = Object.freeze({ status, error });
-      listener();
-    }),
+    subscribe(onChange) {
+      const monitor = monitorOf(connection);
+      let given: StatusState | undefined;
+      const notify = () => {
+        if (given === snapshot || !monitor.listeners.has(listener)) return;
+        given = snapshot;
+        guard(monitor.onError, "watchStatus", onChange);
+      };
+      const listener: MonitorListener = ({ status, error }) => {
+        const { pending } = monitor;
+        if (!looksSame({ status, error }, snapshot) || pending !== snapshot.pending) snapshot = Object.freeze({ status, error, pending });
+        if (given !== snapshot) storePainter.request(notify);
+      };
+      return monitor.listen(listener);
+    },
   };
 }

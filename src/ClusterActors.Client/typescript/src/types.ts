@@ -22,7 +22,7 @@ export type LiveError = Error & { code?: string; statusCode?: number };
 
 /**
  * - `live`: the connection and all its streams work.
- * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure.
+ * - `reconnecting`: the connection or a stream is being opened, for the first time or after a failure. Or the browser has just gone offline.
  * - `refused`: the server has denied the connection or a stream, or the connection is closed. Waiting alone does not help.
  *
  * The status stays `live` while a room moves or waits for its store. A `follow` that has failed is live again with its next entry,
@@ -64,6 +64,11 @@ export interface FollowOptions<TValue = any> extends StreamOptions {
    * The entries then continue after a deletion. Those of another room are withheld, and the status becomes `refused`.
    */
   onTrimmed?: (first: number) => void;
+  /**
+   * An empty object, in which the follower keeps its place. A later follower with the same object continues there. The callbacks must not be async.
+   * @internal
+   */
+  cursor?: object;
 }
 
 export interface CommandOptions {
@@ -74,6 +79,11 @@ export interface CommandOptions {
    * Commands that share a signal share its reason, whose `mayHaveHappened` is true if it is for any of them.
    */
   signal?: AbortSignal;
+  /**
+   * Whether the browser asks the user before leaving the page while this command has no outcome, because that would drop it.
+   * The default is true, or the option of `connectRooms`.
+   */
+  confirmUnload?: boolean;
 }
 
 /**
@@ -130,13 +140,15 @@ export interface RoomCalls<TCalls, TView = never> {
 export interface LiveStore<T> {
   /** Returns the same frozen object until the value changes. The value is up to date while the store has a subscriber. */
   get(): T;
-  /** Calls `listener` after each change. Returns a function that ends the calls. */
+  /** Calls `listener` after a change, or once after several that come quickly. Returns a function that ends the calls. */
   subscribe(listener: () => void): () => void;
 }
 
 export interface StatusState {
   status: LiveStatus;
   error: LiveError | undefined;
+  /** The number of calls and commands that have no outcome yet. */
+  pending: number;
 }
 
 export interface ViewState<TView> {
@@ -144,6 +156,11 @@ export interface ViewState<TView> {
   view: TView | undefined;
   /** Why the watch has failed, until the next view arrives. A lost connection only changes the status. */
   error: LiveError | undefined;
+  /**
+   * Whether the view is missing because the server has refused the watch.
+   * @internal
+   */
+  isRefused?: true;
 }
 
 export interface RoomView<TView> {
@@ -158,7 +175,7 @@ export interface HistoryEntry<TEntry> {
   value: TEntry;
 }
 
-export interface OlderOptions extends CommandOptions {
+export interface OlderOptions extends Omit<CommandOptions, "confirmUnload"> {
   /** Returns only entries with a lower number. The default is the newest entries. */
   before?: number;
   /** The largest number of entries, from 1 to 1,000. The default is 50. */
@@ -208,10 +225,12 @@ export interface RoomConnection extends HubConnectionLike {
   onreconnected(callback: () => void): void;
 }
 
-/** The options of SignalR's `withUrl`, such as `accessTokenFactory`, and two more. */
+/** The options of SignalR's `withUrl`, such as `accessTokenFactory`, and three more. */
 export interface ConnectOptions {
   /** Called when an attempt to connect fails, or the server refuses or closes the connection with an error. The default writes to the console. */
   onError?: (error: LiveError) => void;
+  /** The default of `confirmUnload` for the calls and commands of this connection. */
+  confirmUnload?: boolean;
   /** The module `@microsoft/signalr`. The default is the installed package or, for live.js, the global `signalR`. */
   signalR?: { HubConnectionBuilder: new () => any };
   accessTokenFactory?: () => string | Promise<string>;

@@ -130,11 +130,6 @@ export class ViewState {
     this.#settle();
   }
 
-  /** Whether a view that is held back has a call. */
-  holds(call: ViewedCall): boolean {
-    return this.#held.some(each => compare(each, call) === "has");
-  }
-
   /** Shows the newest view, and gives up the changes that it may have. */
   stopHolding(): void {
     const newest = this.#held.at(-1);

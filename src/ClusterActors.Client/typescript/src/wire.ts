@@ -11,6 +11,14 @@ export interface RoomAddress {
   id: string | null;
 }
 
+/** A POST to this address passes the hub's authentication, and creates no connection. SignalR refuses the version in a reply with status 200. */
+export function renewalUrl(hubUrl: string): string {
+  const url = new URL(hubUrl);
+  url.pathname = url.pathname.replace(/\/?$/, "/negotiate");
+  url.searchParams.set("negotiateVersion", "renew-cookie");
+  return url.href;
+}
+
 // Streams
 
 /** Replies with the user's tag, and lasts as long as the connection. A hub without rooms refuses it. */

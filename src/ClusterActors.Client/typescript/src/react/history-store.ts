@@ -1,5 +1,6 @@
 import type { HistoryEntry, LiveError, LiveStore, RoomHistory } from "../types.ts";
 import { EntryList } from "./entry-list.ts";
+import { rememberLast } from "./last-value.ts";
 import { createStreamStore, isRefusal, none } from "./stream-store.ts";
 
 export interface HistoryState<TEntry> {
@@ -13,9 +14,11 @@ export interface HistoryState<TEntry> {
   error: LiveError | undefined;
 }
 
-export function createHistoryStore<TEntry>(room: RoomHistory<TEntry>, last: number): LiveStore<HistoryState<TEntry>> {
+/** Returns the store of one component, and its first value. When a hidden component subscribes again, the list continues as after a reconnect. */
+export function createHistoryStore<TEntry>(room: RoomHistory<TEntry>, last: number): [LiveStore<HistoryState<TEntry>>, HistoryState<TEntry>] {
   // The list is replaced when the entries begin again, so that a late page of older ones cannot reach the new list.
   let list = new EntryList<TEntry>();
+  let cursor = {};
   let show = () => {};
 
   function loadOlder(): Promise<void> {
@@ -31,7 +34,7 @@ export function createHistoryStore<TEntry>(room: RoomHistory<TEntry>, last: numb
   }
 
   const initial: HistoryState<TEntry> = { entries: none, hasOlder: false, loadOlder, error: undefined };
-  return createStreamStore(initial, set => {
+  const store = createStreamStore(initial, set => {
     // A refusal only hides the list, because the follow continues after its last entry when the user is admitted again.
     let error: LiveError | undefined;
     let isRefused = false;
@@ -43,6 +46,7 @@ export function createHistoryStore<TEntry>(room: RoomHistory<TEntry>, last: numb
 
     const stop = room.follow(showing((value, number) => list.append({ number, value })), {
       last,
+      cursor,
       onReplaced: showing((value, number) => list.edit(number, { number, value })),
       onErased: showing(number => list.edit(number, undefined)),
       onTrimmed: showing(() => { list = new EntryList(); }),
@@ -55,8 +59,11 @@ export function createHistoryStore<TEntry>(room: RoomHistory<TEntry>, last: numb
       onError: showing(failure => { error = isRefused ? error : failure; }),
     });
     return () => {
-      list = new EntryList();
       stop();
+
+      // The next follow is live until it is refused, and must not show the hidden entries meanwhile.
+      if (isRefused) [list, cursor] = [new EntryList(), {}];
     };
   });
+  return [rememberLast(store, initial, (next, shown) => next === initial ? shown : next), initial];
 }

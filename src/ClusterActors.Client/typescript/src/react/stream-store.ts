@@ -1,3 +1,4 @@
+import { storePainter } from "../painter.ts";
 import type { LiveError, LiveStatus, LiveStore } from "../types.ts";
 
 export const none: readonly never[] = Object.freeze([]);
@@ -11,9 +12,13 @@ export function createStreamStore<T>(initial: T, open: (set: (value: T) => void)
   let value = initial;
   let stop: (() => void) | undefined;
 
+  function notify() {
+    for (const listener of listeners) listener();
+  }
+
   function set(next: T) {
     value = next;
-    for (const listener of listeners) listener();
+    storePainter.request(notify);
   }
 
   // Strict mode unsubscribes and subscribes again, and so does a component that replaces another. The stream outlives that.
