@@ -63,6 +63,8 @@ internal sealed class StoredContent(RestoredNode node, ReleasedData data)
         await CheckStoppedWorkAsync();
         if (data.IsAtLeast("0.12"))
             Assert.Equal((2, 1), (await Aliases.ChargeAsync(Rooms, "new"), await Aliases.ChargeAsync(Rooms, "stored")));
+        if (data.IsAtLeast("0.17"))
+            await CheckIncidentsAsync();
     }
 
     /// <summary>Reads a history, and then appends enough for another segment.</summary>
@@ -154,6 +156,18 @@ internal sealed class StoredContent(RestoredNode node, ReleasedData data)
 
         Assert.Equal("forbidden", refusal.Code);
         Assert.Equal(["ann", "cleo"], await club.As("ann").CallAsync(new Admit("cleo")));
+    }
+
+    private async Task CheckIncidentsAsync()
+    {
+        // The alarm's retry gets the first reply, and does not charge again.
+        await node.Effects.WaitForAsync("fees 1");
+        Assert.Equal(["fee", "today"], (await Rooms.Get<AccountRoom>("fees").CallAsync(new Deposit(1, "today"))).Notes);
+
+        var incident = Rooms.Get<IncidentRoom>("outage");
+        var opened = await incident.ReadHistoryAsync<Opened>(limit: 2 * Incidents.Count);
+        Assert.Equal(Enumerable.Repeat(new Opened("opened", Severity.High), Incidents.Count), opened.Select(entry => entry.Value));
+        Assert.Equal(Severity.High, await incident.CallAsync(new Escalate(Severity.Low)));
     }
 
     private async Task CheckStoppedWorkAsync()
