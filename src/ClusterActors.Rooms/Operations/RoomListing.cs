@@ -21,15 +21,46 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
     /// <summary>A page ends after this many records, so that the empty records of deleted rooms cannot make it time out.</summary>
     public const int MaxRecords = 10_000;
 
-    /// <inheritdoc cref="IRooms.ListAsync"/>
-    public static Task<RoomPage<TState>> ListAsync<TState>(
-        RoomContext context, RoomType type, string prefix, string? after, int limit, CancellationToken cancellation)
+    /// <summary>Returns the listing for the arguments of <see cref="IRooms.ListAsync"/>.</summary>
+    /// <exception cref="ArgumentException">One of them is invalid.</exception>
+    public static RoomListing Checked(RoomType type, string prefix, string? after, int limit)
     {
         ArgumentNullException.ThrowIfNull(prefix);
         InvalidInput.CheckRange(limit, min: 1, MaxLimit);
         CheckId(prefix);
         CheckId(after);
-        return new RoomListing(type.Name, prefix, after, limit).ReadStatesAsync<TState>(context, type, cancellation);
+        return new RoomListing(type.Name, prefix, after, limit);
+    }
+
+    /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
+    /// <param name="context">The worker's rooms.</param>
+    /// <param name="reportsUnreadable">Whether a room that cannot be read is part of the page, instead of failing it.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomContext context, bool reportsUnreadable, CancellationToken cancellation)
+    {
+        var type = context.Types.Find(Type)!;
+        var (rooms, next) = await StoreReads.RetryAsync(
+            context,
+            Type,
+            $"list the rooms of the type {Type}",
+            token => ReadAsync(context, room => !room.Record.IsEmpty || room.Problem is not null, token),
+            cancellation).ConfigureAwait(false);
+        List<ListedRoom<TState>> listed = [];
+        var unreadable = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var stored in rooms)
+        {
+            var room = stored is { State: null, Problem: null } ? await InitialState.AddAsync(context, type, stored).ConfigureAwait(false) : stored;
+            if (room.Problem is null)
+            {
+                listed.Add(new(room.Id, (TState)room.State!));
+                continue;
+            }
+
+            context.Monitor.Failed(type, room.Id, "read", room.Problem);
+            unreadable[room.Id] = reportsUnreadable ? room.Problem : throw Unreadable(room);
+        }
+
+        return new() { Rooms = listed, Unreadable = unreadable, Next = next };
     }
 
     /// <summary>Reads the page once.</summary>
@@ -69,28 +100,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
         throw new InvalidInput(InvalidInput.Id, problem).For(text, name);
     }
 
-    /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
-    private async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomContext context, RoomType type, CancellationToken cancellation)
-    {
-        var (rooms, next) = await StoreReads.RetryAsync(
-            context,
-            Type,
-            $"list the rooms of the type {Type}",
-            token => ReadAsync(context, room => room.State is not null || room.Problem is not null, token),
-            cancellation).ConfigureAwait(false);
-        return PageOf<TState>(context, type, rooms, next);
-    }
-
-    private static RoomPage<TState> PageOf<TState>(RoomContext context, RoomType type, List<InspectedRoom> rooms, string? next)
-    {
-        var unreadable = rooms.Where(room => room.Problem is not null).ToDictionary(room => room.Id, room => room.Problem!, StringComparer.Ordinal);
-        foreach (var (id, problem) in unreadable)
-            context.Monitor.Failed(type, id, "read", problem);
-        return new()
-        {
-            Rooms = [.. rooms.Where(room => room.Problem is null).Select(room => new ListedRoom<TState>(room.Id, (TState)room.State!))],
-            Unreadable = unreadable,
-            Next = next,
-        };
-    }
+    private RoomException Unreadable(InspectedRoom room) => new(
+        RoomError.UnreadableState,
+        $"Cannot list the room {new RoomKey(Type, room.Id)}. {room.Problem!.TrimEnd('.')}. "
+            + $"To get the other rooms, and the ids of such rooms, use {nameof(IRooms.ListWithUnreadableAsync)}.");
 }

@@ -21,8 +21,36 @@ public class RoomListingSpecs
         protected override Score Initial() => new(0);
     }
 
+    private sealed record Say(string Text) : IRoomCall;
+
+    private sealed record Remind : IRoomCall;
+
+    [Room("thread")]
+    private sealed class ThreadRoom : Room<string>
+    {
+        public void Handle(Say say) => History.Append(say.Text);
+
+        public void Handle(Remind remind) => Alarms.Set("remind", TimeSpan.FromDays(1));
+
+        protected override string Initial() => $"new {Id}";
+    }
+
     [Fact]
-    public async Task An_old_state_is_migrated_and_a_newer_one_is_reported_as_unreadable()
+    public async Task A_room_with_only_a_history_or_an_alarm_is_listed_with_its_initial_state()
+    {
+        await using var room = TestRoom.Start<ThreadRoom>();
+        await room.Rooms.Get<ThreadRoom>("acme/alarm").CallAsync(new Remind());
+        await room.Rooms.Get<ThreadRoom>("acme/deleted").CallAsync(new Say("gone"));
+        await room.Rooms.Get<ThreadRoom>("acme/deleted").DeleteAsync();
+        await room.Rooms.Get<ThreadRoom>("acme/history").CallAsync(new Say("secret"));
+
+        var page = await room.Rooms.ListAsync<ThreadRoom, string>("acme/");
+
+        Assert.Equal([new("acme/alarm", "new acme/alarm"), new("acme/history", "new acme/history")], page.Rooms);
+    }
+
+    [Fact]
+    public async Task An_old_state_is_migrated_and_a_newer_one_fails_the_list_unless_the_caller_asks_for_it()
     {
         await using var room = TestRoom.Start<ScoreRoom>();
         await room.SetStateAsync("""{"tens":4}""");
@@ -30,7 +58,10 @@ public class RoomListingSpecs
 
         await room.SetStateAsync("{}", stateVersion: 3);
 
-        var page = await room.Rooms.ListAsync<ScoreRoom, Score>();
+        var failure = await Assert.ThrowsAsync<RoomException>(() => room.Rooms.ListAsync<ScoreRoom, Score>());
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Matches("score/test.*has version 3.*ListWithUnreadableAsync", failure.Message);
+        var page = await room.Rooms.ListWithUnreadableAsync<ScoreRoom, Score>();
         Assert.Empty(page.Rooms);
         Assert.Contains("has version 3", page.Unreadable["test"], StringComparison.Ordinal);
     }

@@ -167,10 +167,10 @@ public abstract class RoomStoreContract
         await WriteAsync(store, new RoomKey("script", "eu/101-damaged"), """{"format":1,"state":[]}""", expected: null);
         await using var reader = new RoomHarness(store);
 
-        var first = await reader.Runtime.ListAsync<ScriptRoom, Tally>("eu/", limit: 3);
-        var last = await reader.Runtime.ListAsync<ScriptRoom, Tally>("eu/", first.Next, limit: 68);
+        var first = await reader.Runtime.ListWithUnreadableAsync<ScriptRoom, Tally>("eu/", limit: 3);
+        var last = await reader.Runtime.ListAsync<ScriptRoom, Tally>("eu/", first.Next, limit: 69);
 
-        Assert.Equal(ids.Select(id => (id, 1)), first.Rooms.Concat(last.Rooms).Select(room => (room.Id, room.State.Count)));
+        Assert.Equal(ids.Select(id => (id, 1)).Append(("eu/waiting", 0)), first.Rooms.Concat(last.Rooms).Select(room => (room.Id, room.State.Count)));
         Assert.Equal("eu/101-damaged", Assert.Single(first.Unreadable).Key);
         Assert.Equal(["read"], reader.Failures);
         Assert.Null(last.Next);
