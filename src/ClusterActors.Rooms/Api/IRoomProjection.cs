@@ -26,10 +26,10 @@ public interface IRoomProjection<TState>
     /// <param name="cancel">Is cancelled after <see cref="RoomOptions.CallTimeout"/>, and when the worker stops.</param>
     Task ApplyAsync(IReadOnlyList<SavedRoom<TState>> rooms, CancellationToken cancel);
 
-    /// <summary>Removes the rows of rooms that have vanished without a deletion, as in a restore. By default it does nothing.</summary>
+    /// <summary>Removes the rows of rooms that have vanished in a restore, or during a rollback. By default it does nothing.</summary>
     /// <remarks>
-    /// It is called when all existing rooms have been delivered after an operator's rebuild or import, unless the fleet has no rooms.
-    /// If it throws, it is called again.
+    /// It is called when all existing rooms have been delivered after a rebuild, an import or a release without the projection, unless
+    /// the fleet has no rooms. If it throws, it is called again.
     /// </remarks>
     /// <param name="version">Every room that exists has been delivered with this version or a higher one.</param>
     /// <param name="cancel">Is cancelled after <see cref="RoomOptions.CallTimeout"/>, and when the worker stops.</param>

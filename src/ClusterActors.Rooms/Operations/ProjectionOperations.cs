@@ -70,8 +70,7 @@ internal static class ProjectionOperations
         var rebuild = pass is null
             ? null
             : new ProjectionRebuild(
-                pass.Version, pass.StartedAt, pass.Delivered, pass.Failed, pass.HasOutsiders, pass.After, pass.EndedAt, RemovalOf(projection, pass),
-                NeedsRebuild: pass.FollowsRollback && projection.Class.RemovesMissing);
+                pass.Version, pass.StartedAt, pass.Delivered, pass.Failed, pass.HasOutsiders, pass.After, pass.EndedAt, RemovalOf(projection, pass));
         var problem = context.Node.Gate.WhyHeld is { } reason ? $"A worker holds its deliveries, because {reason}."
             : pass is { EndedAt: null } or { AwaitsFailedRooms: true } ? projection.Keeper.PassProblem
             : null;

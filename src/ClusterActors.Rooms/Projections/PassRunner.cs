@@ -102,20 +102,18 @@ internal sealed class PassRunner(RoomContext context, Projection projection)
         if (pass.Delivered + pass.Failed > 0)
             context.Monitor.Projected(projection.Name, pass.Delivered, pass.Failed);
         if (projection.Class.RemovesMissing && removal is not (RowRemoval.Done or RowRemoval.Forbidden))
-            ReportKeptRows(removal, pass.FollowsRollback);
+            ReportKeptRows(removal);
     }
 
-    private void ReportKeptRows(RowRemoval removal, bool followsRollback)
+    private void ReportKeptRows(RowRemoval removal)
     {
         var reason = removal switch
         {
-            RowRemoval.Skipped when followsRollback =>
-                $"although a release without it has run, and may have deleted rooms. Run 'clusteractors projections rebuild {projection.Name}'",
             RowRemoval.Skipped => "because its target may belong to another fleet. If it is this fleet's, a rebuild removes them",
             RowRemoval.EmptyStore => "because this fleet has no rooms. Check its settings, restore its backup, or clear the target yourself",
             _ => "and does so when all rooms are delivered and all workers have the projection",
         };
-        context.Monitor.KeepsRows(projection.Name, reason, isExpected: removal == RowRemoval.Skipped && !followsRollback);
+        context.Monitor.KeepsRows(projection.Name, reason, isExpected: removal == RowRemoval.Skipped);
     }
 
     private void NoteFailed(ProjectionPass pass, List<RoomCopy> failed)

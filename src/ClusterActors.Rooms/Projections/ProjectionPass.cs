@@ -33,7 +33,7 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
 
     public RowRemoval Removal { get; init; }
 
-    /// <summary>Whether a release without the projection has run after one with it, and since the last order. It may have deleted rooms unseen.</summary>
+    /// <summary>Whether version 0.17 has noticed a rollback, and has kept the rows of the rooms that were deleted during it.</summary>
     public bool FollowsRollback { get; init; }
 
     /// <summary>Whether only its failed rooms keep it from removing rows.</summary>
@@ -60,7 +60,7 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
         return new(version, now) { HasOutsiders = last?.HasOutsiders ?? false };
     }
 
-    /// <summary>Returns the pass that the fleet needs. It removes rows only to complete an operator's order.</summary>
+    /// <summary>Returns the pass that the fleet needs. It removes rows unless it is part of the projection's first rollout.</summary>
     /// <param name="last">The stored one.</param>
     /// <param name="hasOutsiders">Whether a worker lacks the projection now.</param>
     /// <param name="hasCanary">Whether the <see cref="ProjectionIndex.Canary"/> is stored.</param>
@@ -68,15 +68,13 @@ internal sealed record ProjectionPass(long Version, long StartedAt)
     /// <param name="now">The time in Unix milliseconds.</param>
     public static ProjectionPass Needed(ProjectionPass? last, bool hasOutsiders, bool hasCanary, long highest, long now)
     {
-        if (last is not null && (hasOutsiders || (!last.HasOutsiders && hasCanary)))
+        if (last is not null && (hasOutsiders || (last is { HasOutsiders: false, FollowsRollback: false } && hasCanary)))
             return last with { HasOutsiders = hasOutsiders };
         var next = Restarted(last, highest, now) with { HasOutsiders = hasOutsiders };
-        if (last is { OwesRemoval: true })
-            return next;
 
         // A pass that is still forbidden has not ended with the projection on all workers, so its rollout goes on.
-        var isRollback = last is not null && (last.FollowsRollback || last.Removal != RowRemoval.Forbidden);
-        return next with { Removal = RowRemoval.Forbidden, FollowsRollback = isRollback };
+        var isFirstRollout = last is null or { Removal: RowRemoval.Forbidden, FollowsRollback: false };
+        return isFirstRollout ? next with { Removal = RowRemoval.Forbidden } : next;
     }
 
     public static async Task<ProjectionPass?> ReadAsync(IRoomStore store, string name, CancellationToken cancellation) =>

@@ -4,8 +4,8 @@ namespace ClusterActors.Rooms.Projections;
 
 /// <summary>Whether a <see cref="ProjectionPass"/> removes the rows of missing rooms. The names are part of the stored format.</summary>
 /// <remarks>
-/// A store cannot tell whether the target belongs to another fleet. A pass therefore removes rows only if an operator has ordered a rebuild
-/// or an import.
+/// A store cannot tell whether the target belongs to another fleet. A projection's first rollout therefore removes no rows. A rebuild, an import
+/// and the return after a rollback do.
 /// </remarks>
 [JsonConverter(typeof(JsonStringEnumConverter<RowRemoval>))]
 internal enum RowRemoval
@@ -18,7 +18,7 @@ internal enum RowRemoval
 
     Done,
 
-    /// <summary>It must not remove any, and neither must a pass that replaces it without an order.</summary>
+    /// <summary>It must not remove any, and neither must the next pass of its rollout.</summary>
     Forbidden,
 
     /// <summary>It was forbidden, and has ended with the projection on all workers.</summary>

@@ -39,7 +39,7 @@ public class ProjectionRemovalSpecs
     }
 
     [Fact]
-    public async Task Neither_a_rollout_nor_a_rollback_removes_a_row_and_the_list_advises_a_rebuild_after_a_rollback()
+    public async Task The_first_rollout_removes_no_row_but_the_return_after_a_rollback_does()
     {
         await using var rig = WithForeignRow();
         await rig.PutAsync("a", count: 1);
@@ -48,18 +48,15 @@ public class ProjectionRemovalSpecs
 
         rig.HasOutsiders = false;
         await JobRig.UntilAsync(async () => await rig.ReadPassAsync() is { Removal: RowRemoval.Skipped });
-        Assert.Equal(("a=1 other=0", false), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
+        Assert.Equal("a=1 other=0", rig.Table.Content);
 
         rig.HasOutsiders = true;
         await JobRig.UntilAsync(async () => await rig.ReadPassAsync() is { HasOutsiders: true });
         await rig.PutAsync("a", count: 2);
         rig.HasOutsiders = false;
-        await JobRig.UntilAsync(async () => await rig.ListAsync() is { AwaitsRollout: false, EndedAt: not null });
-        Assert.Equal(("a=2 other=0", true), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
 
-        await rig.RebuildAsync();
         await rig.ShowsRemovalAsync("done");
-        Assert.Equal(("a=2 other=deleted", false), (rig.Table.Content, (await rig.ListAsync())!.NeedsRebuild));
+        Assert.Equal("a=2 other=deleted", rig.Table.Content);
     }
 
     [Theory]
@@ -91,25 +88,25 @@ public class ProjectionRemovalSpecs
     }
 
     [Theory]
-    [InlineData("Forbidden", false, false, false, false)] // a crash in the first pass
-    [InlineData("Forbidden", false, true, false, true)] // a crash in the pass after a rollback
-    [InlineData("Skipped", true, false, false, true)] // a rollback
-    [InlineData("Done", true, false, false, true)]
-    [InlineData("Due", true, false, false, true)] // the last pass was one of version 0.10
-    [InlineData("Due", false, false, true, false)] // an order is not forgotten
-    [InlineData("Waiting", true, false, true, false)]
-    public void A_pass_that_no_operator_has_ordered_removes_rows_only_for_an_earlier_order(string last, bool hasEnded, bool advised, bool removes, bool advises)
+    [InlineData("Forbidden", false, false, false)] // a crash in the first pass
+    [InlineData("Forbidden", true, false, false)] // the first rollout
+    [InlineData("Forbidden", false, true, true)] // version 0.17 has noticed a rollback
+    [InlineData("Skipped", true, false, true)] // a rollback
+    [InlineData("Done", true, false, true)]
+    [InlineData("Due", false, false, true)] // an order is not forgotten
+    [InlineData("Waiting", true, false, true)]
+    public void A_pass_removes_rows_only_after_a_rollback_or_for_an_earlier_order(string last, bool hasEnded, bool followsRollback, bool removes)
     {
         var pass = new ProjectionPass(Version: 1, StartedAt: 1)
         {
             Removal = Enum.Parse<RowRemoval>(last),
             EndedAt = hasEnded ? 2 : null,
-            FollowsRollback = advised,
+            FollowsRollback = followsRollback,
         };
 
         var next = ProjectionPass.Needed(pass, hasOutsiders: false, hasCanary: false, highest: 0, now: 3);
 
-        Assert.Equal((removes, advises), (next.OwesRemoval, next.FollowsRollback));
+        Assert.Equal(removes, next.OwesRemoval);
     }
 
     private static ProjectionRig WithForeignRow()
