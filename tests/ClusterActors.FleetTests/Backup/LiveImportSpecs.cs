@@ -45,7 +45,7 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
         var (first, second) = (Path.Combine(folder.Path, "first"), Path.Combine(folder.Path, "second"));
         var (ring, oldKey) = CreateKeyRing(folder.Path);
         await WriteFleetAsync(first, ("fleet/0", [("$aspnet/data-protection", ring, 0), RecordOf("visited"), RecordOf("watched")]));
-        await WriteFleetAsync(second, ("fleet/0", [RecordOf("saved")]));
+        await WriteFleetAsync(second, ("fleet/0", [RecordOf("saved"), (SegmentOf("saved", 1), "{}", 0)]));
         var port = FreePort.Next();
         var database = usesPostgreSql ? await server.CreateSchemaAsync() : null;
         await using var app = await new WebApp(
@@ -60,7 +60,10 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
 
         await ImportAsync(first);
         Assert.Equal(["restored 1", "new 2", "new 2"], await ReadAllAsync());
+        var store = app.Get<IFleetStore>().WithReservedKeys();
+        await Task.WhenAll(new[] { SegmentOf("other", 1), SegmentOf("saved", 1), SegmentOf("saved", 65) }.Select(key => store.PutAsync(key, "{}")));
         await ImportAsync(second, "--overwrite");
+        Assert.Equal([SegmentOf("other", 1), SegmentOf("saved", 1)], await store.ListAsync("$rooms/state/~history/").Select(entry => entry.Key).ToListAsync());
 
         Assert.Equal(["restored 1", "restored 1", "new 1"], await ReadAllAsync());
         while (watcher.Current.Text != "restored")
@@ -89,6 +92,8 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
             Assert.True(code == 0, console.Output + console.Errors);
         }
     }
+
+    private static string SegmentOf(string id, int first) => $"$rooms/state/~history/{{$rooms/state/note/{id}}}/history/{first:x12}";
 
     private static (string, string, long) RecordOf(string id) => ($"$rooms/state/note/{id}", """{"format":1,"state":{"text":"restored"}}""", 0);
 

@@ -69,7 +69,7 @@ internal sealed class FleetExport(TransferFleet fleet, string path, IReadOnlyCol
 
     /// <summary>Returns the primary of a store.</summary>
     /// <exception cref="StoreReadException">No worker is sure to have the data.</exception>
-    private static (string Node, ServerAddress Address) PrimaryOf(DataView view, string name)
+    public static (string Node, ServerAddress Address) PrimaryOf(DataView view, string name)
     {
         // Any worker can read the database, and the leader has just done so.
         var workers = view.StoreWorkers.Where(worker => worker.IsLive).OrderBy(worker => worker.Node != view.Leader);

@@ -117,7 +117,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         _ = hold.TakeNewlyHeld();
         for (var pass = 1; ; pass++)
         {
-            if (await hold.KeepDuringAsync(() => WriteAsync(overwrite: true, cancellation)) is { } failure)
+            if (await hold.KeepDuringAsync(() => OverwriteAsync(cancellation)) is { } failure)
                 return failure;
             if (await hold.ConfirmAsync(cancellation) is { } problem)
                 return $"Cannot confirm that no room has run during the import. {problem}";
@@ -127,6 +127,22 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
             if (pass == MaxWritePasses)
                 return cause;
             fleet.Console.WriteError($"{cause} Writing all entries again.");
+        }
+    }
+
+    /// <summary>Writes all entries, and removes the <see cref="NewerSegments"/>. Returns the failure, or null.</summary>
+    private async Task<string?> OverwriteAsync(CancellationToken cancellation)
+    {
+        if (await WriteAsync(overwrite: true, cancellation) is { } problem)
+            return problem;
+        try
+        {
+            await new NewerSegments(fleet, file, plan.Steps.Single(step => step.Target is null).Sources).RemoveAsync(cancellation);
+            return null;
+        }
+        catch (Exception failure) when (failure is FleetException or TransferException)
+        {
+            return $"Cannot remove the newer history entries of the restored rooms. {failure.Message.TrimEnd('.')}.";
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Protocol.Inventory;
@@ -30,23 +31,31 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
 
     /// <summary>Compares the entries with the values that the store has for their keys.</summary>
     public Task<Comparison[]> CompareAsync(IReadOnlyList<FileEntry> entries, CancellationToken cancellation) => RunAsync<Comparison>(
-        entries,
+        [.. entries.Select(entry => entry.Key)],
         index => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, entries[index].Utf8Key),
-        (entry, response) => response.Status switch
+        (index, response) => response.Status switch
         {
-            StoreStatus.NotFound => Comparison.Absent(entry),
-            StoreStatus.Done when origin is null => ReservedEntries.Compare(entry, response.Value, ConditionOf(response)),
+            StoreStatus.NotFound => Comparison.Absent(entries[index]),
+            StoreStatus.Done when origin is null => ReservedEntries.Compare(entries[index], response.Value, ConditionOf(response)),
             StoreStatus.Done => new Comparison(
-                response.Value.Span.SequenceEqual(entry.Value.Span) ? Presence.Identical : Presence.Different, new ImportWrite(entry, ConditionOf(response))),
+                response.Value.Span.SequenceEqual(entries[index].Value.Span) ? Presence.Identical : Presence.Different,
+                new ImportWrite(entries[index], ConditionOf(response))),
             _ => null,
         },
         cancellation);
 
     /// <summary>Writes the entries, each with its remaining lifetime. Returns false for those whose condition did not hold.</summary>
     public Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation) => RunAsync<bool>(
-        [.. writes.Select(write => write.Entry)],
+        [.. writes.Select(write => write.Entry.Key)],
         index => RequestOf(writes[index]),
         (_, response) => response.Status switch { StoreStatus.Done => true, StoreStatus.Conflict => false, _ => null },
+        cancellation);
+
+    /// <summary>Removes the entries with these keys, if they exist.</summary>
+    public Task RemoveAsync(IReadOnlyList<string> keys, CancellationToken cancellation) => RunAsync<bool>(
+        keys,
+        index => new StoreRequest(0, StoreOperation.Remove, StoreRequest.AnyPartition, Encoding.UTF8.GetBytes(keys[index])),
+        (_, response) => response.Status is StoreStatus.Done or StoreStatus.NotFound ? true : null,
         cancellation);
 
     /// <inheritdoc/>
@@ -69,26 +78,26 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
         LifetimeMs = write.Entry.RemainingMs(Time) is { } left ? Math.Clamp(left, MinLifetimeMs, MaxLifetimeMs) : 0,
     };
 
-    /// <summary>Sends a request for each entry, and repeats it until <paramref name="read"/> returns a result.</summary>
+    /// <summary>Sends a request for each key, and repeats it until <paramref name="read"/> returns a result.</summary>
     private async Task<T[]> RunAsync<T>(
-        IReadOnlyList<FileEntry> entries, Func<int, StoreRequest> request, Func<FileEntry, StoreResponse, T?> read, CancellationToken cancellation)
+        IReadOnlyList<string> keys, Func<int, StoreRequest> request, Func<int, StoreResponse, T?> read, CancellationToken cancellation)
         where T : struct
     {
-        var results = new T?[entries.Count];
+        var results = new T?[keys.Count];
         var (since, problem) = (Time.GetTimestamp(), "");
-        for (int[] pending = [.. Enumerable.Range(0, entries.Count)]; pending.Length > 0;)
+        for (int[] pending = [.. Enumerable.Range(0, keys.Count)]; pending.Length > 0;)
         {
             try
             {
                 _link ??= await (origin is null ? ConnectToAnyAsync(cancellation) : ConnectToPrimaryAsync(origin, cancellation));
                 await _link.SendAsync([.. pending.Select(request)], (sent, response) =>
                 {
-                    var entry = entries[pending[sent]];
-                    if ((results[pending[sent]] = read(entry, response)) is not null)
+                    var index = pending[sent];
+                    if ((results[index] = read(index, response)) is not null)
                         return;
                     problem = response.Reason;
                     if (response.Status is not (StoreStatus.Retry or StoreStatus.Unavailable or StoreStatus.Unknown))
-                        throw new TransferException($"{Title} refuses the key {ImportOutput.Quote(entry.Key)}: {problem}");
+                        throw new TransferException($"{Title} refuses the key {ImportOutput.Quote(keys[index])}: {problem}");
                 }, cancellation);
             }
             catch (FleetException failure) when (TransferFleet.IsTransient(failure))
