@@ -260,6 +260,13 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Dispose();
         }
 
+        // A unit of work would keep the turn's changes for the next one.
+        if (_object?.ScopedService is { } scoped && turn.Kind != TurnKind.View && turn.Access is not { HasOnlyAsked: true })
+        {
+            _context.Monitor.RestartsForScope(type, scoped);
+            Dispose();
+        }
+
         if (turn.IsLateDeparture)
             Dispose();
         if (turn.Kind == TurnKind.Alarm)

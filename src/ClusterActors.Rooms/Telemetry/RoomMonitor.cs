@@ -168,6 +168,14 @@ internal sealed class RoomMonitor : IDisposable
             _log.Warning(Line, projection, reason);
     }
 
+    public void RestartsForScope(RoomType type, Type service) => _throttle.Log(
+        _log,
+        LogLevel.WarningLevel,
+        $"room {type.Name} scope",
+        "A room of the type {RoomType} restarts after each refusal or failure, because it holds the scoped service {Service}. Get that from CallServices",
+        type.Name,
+        service.Name);
+
     public void ThreadsBlocked(int threads) => _throttle.Log(
         _log,
         LogLevel.WarningLevel,

@@ -2,7 +2,6 @@ using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Types;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Turns;
 
@@ -13,13 +12,16 @@ namespace ClusterActors.Rooms.Turns;
 internal sealed class RoomObject(RoomContext context, RoomType type, string id)
 {
     private Room? _room;
-    private IAsyncDisposable? _scope;
+    private RoomScope? _scope;
 
     /// <summary>The object, from its creation until its end.</summary>
     public Room? Room => Volatile.Read(ref _room);
 
     /// <summary>Whether <see cref="EndAsync"/> would run any of the user's code.</summary>
     public bool NeedsEnd => Room is IDisposable or IAsyncDisposable || Volatile.Read(ref _scope) is not null;
+
+    /// <inheritdoc cref="RoomScope.Scoped"/>
+    public Type? ScopedService => Volatile.Read(ref _scope)?.Scoped;
 
     /// <summary>The calls to rooms of its last turn that has made any.</summary>
     public NestedCalls? LastCalls { get; set; }
@@ -29,9 +31,9 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
 
     public Room Create()
     {
-        var scope = type.NeedsServices ? context.Services.CreateAsyncScope() : (AsyncServiceScope?)null;
+        var scope = type.NeedsServices ? new RoomScope(context.Services) : null;
         Volatile.Write(ref _scope, scope);
-        var room = type.Create(scope?.ServiceProvider ?? context.Services);
+        var room = type.Create(scope ?? context.Services);
         Volatile.Write(ref _room, room);
         return room;
     }
@@ -43,13 +45,7 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
         try
         {
             await using (Interlocked.Exchange(ref _scope, null))
-            {
-                var room = Interlocked.Exchange(ref _room, null);
-                if (room is IAsyncDisposable later)
-                    await later.DisposeAsync().ConfigureAwait(false);
-                else
-                    (room as IDisposable)?.Dispose();
-            }
+                await RoomScope.EndAsync(Interlocked.Exchange(ref _room, null)).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

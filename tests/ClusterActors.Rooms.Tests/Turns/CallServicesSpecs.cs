@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ClusterActors.Testing;
+using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -43,6 +44,62 @@ public class CallServicesSpecs
         protected override int Initial() => 0;
     }
 
+    [Room("indirect")]
+    private sealed class IndirectRoom(Func<UnitOfWork> work) : Room<int>
+    {
+        private int _calls;
+
+        public string Handle(Order order)
+        {
+            _calls++;
+            work().Rows.Add(order.Item);
+            return order.Item == "refused" ? throw Refuse("No.") : $"{string.Join(',', work().Rows)} in call {_calls}";
+        }
+
+        protected override int Initial() => 0;
+    }
+
+    private sealed record Locator(IServiceProvider Services);
+
+    [Theory]
+    [InlineData("factory")]
+    [InlineData("lazy factory")]
+    [InlineData("provider")]
+    [InlineData("keyed")]
+    public async Task A_scoped_service_that_the_start_cannot_see_keeps_no_row_of_a_refused_call(string way)
+    {
+        var disposed = new ConcurrentQueue<string>();
+        await using var room = TestRoom.Start<IndirectRoom>(services: services => services
+            .AddSingleton(disposed).AddScoped<UnitOfWork>().AddKeyedScoped<UnitOfWork>("shop").AddTransient<Repository>().AddTransient<Locator>()
+            .AddTransient(provider => way switch
+            {
+                "factory" => Keeping(provider.GetRequiredService<Repository>().Work),
+                "lazy factory" => provider.GetRequiredService<UnitOfWork>,
+                "provider" => provider.GetRequiredService<Locator>().Services.GetRequiredService<UnitOfWork>,
+                _ => Keeping(provider.GetRequiredKeyedService<UnitOfWork>("shop")),
+            }));
+
+        await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Order("refused")));
+
+        Assert.Equal("tea in call 1", await room.CallAsync(new Order("tea")));
+        Assert.Equal(["refused"], disposed);
+    }
+
+    [Fact]
+    public async Task A_room_with_a_transient_service_keeps_its_object_after_a_refusal_and_disposes_of_the_service()
+    {
+        var disposed = new ConcurrentQueue<string>();
+        await using (var room = TestRoom.Start<IndirectRoom>(services: services => services
+            .AddSingleton(disposed).AddTransient<UnitOfWork>().AddTransient(provider => Keeping(provider.GetRequiredService<UnitOfWork>()))))
+        {
+            await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Order("refused")));
+
+            Assert.Equal("refused,tea in call 2", await room.CallAsync(new Order("tea")));
+        }
+
+        await Eventually.HoldsAsync(() => disposed.Contains("refused,tea"), "the service is disposed of");
+    }
+
     [Fact]
     public void A_scoped_service_in_the_constructor_fails_the_start_also_behind_another_service()
     {
@@ -73,4 +130,6 @@ public class CallServicesSpecs
         Assert.Equal("tea", await room.CallAsync(new Order("tea")));
         Assert.Equal(["refused", "tea"], disposed);
     }
+
+    private static Func<UnitOfWork> Keeping(UnitOfWork work) => () => work;
 }
