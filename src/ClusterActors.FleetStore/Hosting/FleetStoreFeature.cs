@@ -84,10 +84,10 @@ internal sealed class FleetStoreFeature : INodeFeature
             router.Actor = node.System.ActorOf(StoreRouterActor.Props(router), "fleet-store");
     }
 
-    // Otherwise a program that needs the store at its start would fail before that wait ends, and begin it again with each restart.
+    // Otherwise a program that needs the store at its start would fail before another worker or an operator ends that wait (rule B19).
     private static TimeSpan DelayOf(NodeSettings settings) =>
         settings is { ClustersSwitch: true, PostgreSql.IsOn: false, ClustersServer.Count: <= 1 } && StoreWiring.MayBeSoleVoter(settings)
-            ? new PlannerRules(settings.Authority.Lease, settings.Backup.Copies).FoundingDelay + settings.Authority.Lease
+            ? settings.Authority.Lease * 10
             : TimeSpan.Zero;
 
     private static void StartStore(NodeContext node)

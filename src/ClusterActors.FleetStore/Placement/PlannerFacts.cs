@@ -191,9 +191,6 @@ internal sealed record PlannerRules(TimeSpan Lease, int Copies)
     /// <summary>The id of this node if it is a worker and the only voter, and other machines can join it; otherwise null.</summary>
     public string? SoleVoter { get; init; }
 
-    /// <summary>How much longer than their timeout calls wait while the only voter creates no store. Its end decides nothing.</summary>
-    public TimeSpan FoundingDelay => Lease * 9;
-
     /// <summary>The interval between the reports of a worker.</summary>
     public TimeSpan ReportInterval => Lease / 10;
 
