@@ -67,9 +67,18 @@ internal static class InitCommand
         yield return "3. Start one node on each machine:";
         foreach (var (index, manager) in fleet.Managers.Index())
             yield return $"     {program} run --config {Banner.Quoted(fleet.SettingsFile)} --set node=node-{index + 1} --set host={manager.Host}";
+
+        var at = $"--manager {Banner.Quoted(first.ToString())}";
+        var asOperator = $"{at} --secret-file {Banner.Quoted(fleet.SecretFile)}";
+        if (fleet.Managers.Count == 1 && !NodeSettings.IsLoopback(first.Host))
+        {
+            yield return "   Unless you also start another worker, confirm once that the fleet is new:";
+            yield return $"     {program} bootstrap {asOperator}";
+        }
+
         yield return "4. View the fleet, and connect as a client:";
-        yield return $"     {program} status --manager {Banner.Quoted(first.ToString())} --secret-file {Banner.Quoted(fleet.SecretFile)}";
-        yield return $"     {program} try --manager {Banner.Quoted(first.ToString())} --token \"$(cat ann.token)\"";
+        yield return $"     {program} status {asOperator}";
+        yield return $"     {program} try {at} --token \"$(cat ann.token)\"";
     }
 
     private static HostAndPort[] ParseManagers(ArgumentResult result)
