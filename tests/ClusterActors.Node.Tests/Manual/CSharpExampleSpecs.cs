@@ -93,8 +93,11 @@ public sealed partial class CSharpExampleSpecs : IDisposable
 
     private static string InContext(ManualPage page, Example example)
     {
+        // Lines that start with #: are for the SDK, which builds such a file without a project.
+        var code = example.Code.Replace("#:", "//", StringComparison.Ordinal);
+
         // The directive gives diagnostics the page's name and lines.
-        var tree = CSharpSyntaxTree.ParseText($"#line {example.Line} \"{page.Path}\"\n{example.Code}");
+        var tree = CSharpSyntaxTree.ParseText($"#line {example.Line} \"{page.Path}\"\n{code}");
         Assert.True(!tree.GetDiagnostics().Any(IsSyntaxError), string.Join('\n', tree.GetDiagnostics()));
         string Join(IEnumerable<CSharpSyntaxNode> nodes) => string.Concat(nodes.Select(node =>
             $"\n#line {tree.GetMappedLineSpan(node.Span).StartLinePosition.Line + 1} \"{page.Path}\"\n{node}\n"));

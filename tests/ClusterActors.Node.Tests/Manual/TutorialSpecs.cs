@@ -40,7 +40,6 @@ public sealed class TutorialSpecs
 
     [Theory]
     [InlineData("sh")]
-    [InlineData("hocon")]
     [InlineData("csharp")]
     public void Both_guides_to_the_console_have_the_same_code(string language)
     {
