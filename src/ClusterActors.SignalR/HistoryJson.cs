@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Classes;
@@ -15,7 +16,7 @@ namespace ClusterActors.SignalR;
 /// <summary>Makes the application's serializers write history entries as completely as views. They would drop derived types and fields. Thread-safe.</summary>
 internal sealed class HistoryJson
 {
-    private sealed class Factory(RoomContracts contracts, Func<Type, bool> converts) : JsonConverterFactory
+    private sealed class Factory(RoomContracts contracts, Func<Type, bool> converts, bool isOfHubs) : JsonConverterFactory
     {
         public override bool CanConvert(Type typeToConvert) => converts(typeToConvert);
 
@@ -27,18 +28,30 @@ internal sealed class HistoryJson
             var converter = IsChangeOfStruct(typeToConvert)
                 ? typeof(StructChangeConverter<>).MakeGenericType(typeToConvert.GenericTypeArguments)
                 : typeof(Converter<>).MakeGenericType(typeToConvert);
-            return (JsonConverter)Activator.CreateInstance(converter, WriterOf(typeToConvert, others, contracts), new ValueReader(others, contracts))!;
+            var writer = WriterOf(typeToConvert, others, contracts);
+            return (JsonConverter)Activator.CreateInstance(converter, writer, new ValueReader(others, contracts), isOfHubs)!;
         }
     }
 
-    private class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader) : JsonConverter<TEntry>
-        where TEntry : class
+    private class Converter<TEntry>(ValueWriter entryWriter, ValueReader entryReader, bool isOfHubs) : JsonConverter<TEntry>
+        where TEntry : class, IStoredEntry
     {
         public override TEntry Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             entryReader.Read<TEntry>(RawJson.Read(ref reader));
 
-        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(JsonOf(value), skipInputValidation: true);
+        public override void Write(Utf8JsonWriter writer, TEntry value, JsonSerializerOptions options)
+        {
+            // Only hubs hide members. An endpoint that exports a history needs all of them.
+            if (isOfHubs && value.Hide is { } hide && RoomJson.Parse(JsonOf(value)) is JsonObject entry)
+            {
+                hide(entry.FirstOrDefault(member => member.Key.Equals(nameof(HistoryEntry<>.Value), StringComparison.OrdinalIgnoreCase)).Value);
+                entry.WriteTo(writer);
+            }
+            else
+            {
+                writer.WriteRawValue(JsonOf(value), skipInputValidation: true);
+            }
+        }
 
         protected virtual byte[] JsonOf(TEntry entry) => JsonAs(entry);
 
@@ -52,7 +65,8 @@ internal sealed class HistoryJson
         [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? RoomTag);
 
     // An erased entry has the default value, which cannot be serialized for a struct such as JsonElement or ImmutableArray.
-    private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader) : Converter<HistoryChange<T>>(entryWriter, entryReader)
+    private sealed class StructChangeConverter<T>(ValueWriter entryWriter, ValueReader entryReader, bool isOfHubs)
+        : Converter<HistoryChange<T>>(entryWriter, entryReader, isOfHubs)
     {
         protected override byte[] JsonOf(HistoryChange<T> entry) =>
             entry.Kind == HistoryChangeKind.Erased ? JsonAs(new Erasure(entry.Number, entry.Kind, entry.HistoryId, entry.RoomTag)) : JsonAs(entry);
@@ -77,7 +91,7 @@ internal sealed class HistoryJson
             var options = hubs.PayloadSerializerOptions = new(hubs.PayloadSerializerOptions);
             if (hubs.PayloadSerializerOptions.TypeInfoResolver is { } resolver)
                 options.TypeInfoResolver = OwnJsonTypes.After(resolver);
-            json.Extend(options, IsEntry);
+            json.Extend(options, IsEntry, isOfHubs: true);
         });
 
         // A converter hides the members of its type from OpenAPI, so the other entries keep their contract.
@@ -102,9 +116,9 @@ internal sealed class HistoryJson
     private bool NeedsConverter(Type type) =>
         IsEntry(type) && (IsChangeOfStruct(type) || WriterOf(type, JsonSerializerOptions.Web, _contracts).HasDerivedTypes(type));
 
-    private void Extend(JsonSerializerOptions options, Func<Type, bool> converts)
+    private void Extend(JsonSerializerOptions options, Func<Type, bool> converts, bool isOfHubs = false)
     {
         if (_hasRooms && !options.IsReadOnly)
-            options.Converters.Add(new Factory(_contracts, converts));
+            options.Converters.Add(new Factory(_contracts, converts, isOfHubs));
     }
 }

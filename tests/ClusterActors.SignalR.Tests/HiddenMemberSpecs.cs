@@ -41,6 +41,15 @@ public sealed class HiddenMemberSpecs
 
     public sealed record Open(Ticket Ticket, Payment? Payment = null) : IRoomCall<Ticket>;
 
+    public union Attachment(Ticket, bool);
+
+    public sealed record Folder(Item[] Items, Attachment Attachment)
+    {
+        public Item First => Items[0];
+    }
+
+    public sealed record Archive : IRoomCall;
+
     [Room("board")]
     public sealed class BoardRoom : Room<Board>, IRoomView<Board>
     {
@@ -54,6 +63,8 @@ public sealed class HiddenMemberSpecs
             return open.Ticket;
         }
 
+        public void Handle(Archive archive) => History.Append(new Folder([Lamp], Lamp));
+
         protected override Board Initial() => new([], null, new string('x', 500));
     }
 
@@ -64,6 +75,11 @@ public sealed class HiddenMemberSpecs
         public IAsyncEnumerable<RoomChange> Watch(CancellationToken cancel) => rooms.Get<BoardRoom>("a").WatchChangesAsync(cancellation: cancel);
 
         public IAsyncEnumerable<HistoryEntry<Item>> Entries(CancellationToken cancel) => rooms.Get<BoardRoom>("a").WatchHistoryAsync<Item>(0, cancel);
+
+        public IAsyncEnumerable<HistoryChange<JsonElement>> RawChanges(CancellationToken cancel) =>
+            rooms.Get<BoardRoom>("a").WatchHistoryChangesAsync<JsonElement>(0, cancel);
+
+        public Task<IReadOnlyList<HistoryEntry<JsonElement>>> RawPage() => rooms.Get<BoardRoom>("a").ReadHistoryAsync<JsonElement>();
     }
 
     private sealed class Mask : Newtonsoft.Json.JsonConverter<string>
@@ -100,6 +116,8 @@ public sealed class HiddenMemberSpecs
         [
             snapshot, changes.Current, await published.Task.WaitAsync(limit.Token),
             await client.Connection.StreamAsync<object>("Entries", limit.Token).FirstAsync(limit.Token),
+            await client.Connection.StreamAsync<object>("RawChanges", limit.Token).FirstAsync(limit.Token),
+            await client.Connection.InvokeAsync<object>("RawPage", limit.Token),
         ];
 
         Assert.All(received.Select(each => JsonSerializer.Serialize(each)), json =>
@@ -108,6 +126,7 @@ public sealed class HiddenMemberSpecs
             Assert.DoesNotContain("for staff", json, StringComparison.Ordinal);
         });
         Assert.Null(Assert.IsType<Ticket>((await room.WatchAsync<Board>().FirstAsync(limit.Token)).Items[0]).Secret);
+        Assert.Equal("for staff", (await room.ReadHistoryAsync<JsonElement>())[0].Value.GetProperty("secret").GetString());
 
         // Only with MessagePack is there a second protocol, whose clients may miss the member.
         var warnings = app.Journal.Log.Where(line => line.Category.EndsWith(".HiddenMembers", StringComparison.Ordinal)).Select(line => line.Text).ToList();
@@ -153,6 +172,23 @@ public sealed class HiddenMemberSpecs
             Assert.Contains("caption", text, StringComparison.Ordinal);
             Assert.DoesNotContain("secret", text, StringComparison.Ordinal);
         });
+    }
+
+    [Fact]
+    public async Task A_history_that_is_offered_as_JSON_has_no_hidden_member_at_any_depth()
+    {
+        await using var site = new RoomHubSite(
+            builder => builder.Services.AddRoom<BoardRoom>().AddSignalR().AddMessagePackProtocol(),
+            app => app.MapRoomHub("/rooms", offer =>
+                offer.Room<BoardRoom>(RoomIds.Any).Call((string _, PageCaller _) => new Archive()).History<JsonElement>()));
+        await site.InitializeAsync();
+        await using var ann = await site.ConnectAsync("ann");
+
+        await RoomHubSite.CallAsync(ann, "board", "a", "Archive", "\"\"");
+        var entry = (await RoomHubSite.EntriesAsync(ann, "board", "a", 1))[0].GetRawText();
+
+        Assert.Equal(3, entry.AsSpan().Count("About Lamp"));
+        Assert.DoesNotContain("secret", entry, StringComparison.Ordinal);
     }
 
     private static Task<Deployment<BoardHub>> StartAsync(string serializer) => new Deployment<BoardHub>(Hosting.Kestrel)

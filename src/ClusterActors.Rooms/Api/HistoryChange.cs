@@ -1,5 +1,7 @@
 using System.Runtime.Serialization;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
@@ -23,6 +25,7 @@ public enum HistoryChangeKind
 /// <param name="Value">Its current value; the default if it is erased.</param>
 [DataContract]
 public sealed record HistoryChange<T>([property: DataMember] long Number, [property: DataMember] HistoryChangeKind Kind, [property: DataMember] T? Value)
+    : IStoredEntry
 {
     /// <summary>Identifies the history in a watch; otherwise <see langword="null"/>. Clients compare it, so keep it when you map an entry.</summary>
     /// <remarks>It is not part of the equality.</remarks>
@@ -34,6 +37,12 @@ public sealed record HistoryChange<T>([property: DataMember] long Number, [prope
     [DataMember(EmitDefaultValue = false)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RoomTag { get; init; }
+
+    /// <inheritdoc cref="IStoredEntry.Hide"/>
+    [JsonIgnore]
+    internal Action<JsonNode?>? Hide { get; init; }
+
+    Action<JsonNode?>? IStoredEntry.Hide => Hide;
 
     /// <inheritdoc/>
     public bool Equals(HistoryChange<T>? other) => other is not null && (Number, Kind, Value).Equals((other.Number, other.Kind, other.Value));

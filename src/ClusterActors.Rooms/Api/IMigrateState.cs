@@ -14,7 +14,8 @@ public interface IMigrateState
 
     /// <summary>Converts a state to the next version. It is called once for each version, and must have no other effects.</summary>
     /// <param name="state">
-    /// The state as JSON, with the names of the naming policy that saved it. An enum is a name or a number. You can change it and return it.
+    /// The state as JSON, with the names of the naming policy that saved it. An enum is a name or a number. A union can name its case
+    /// in the member <c>$id</c>, as <c>case:Name</c>. You can change the JSON and return it.
     /// </param>
     /// <param name="version">The version of <paramref name="state"/>, from 1 to one less than <see cref="StateVersion"/>.</param>
     /// <returns>The state in version <paramref name="version"/> + 1.</returns>

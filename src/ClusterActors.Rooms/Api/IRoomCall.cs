@@ -49,3 +49,12 @@ public sealed class RoomCallAttribute(string name) : Attribute
     /// <summary>The name of the call.</summary>
     public string Name { get; } = name;
 }
+
+/// <summary>Sets the name under which a case of a union is stored and sent. The default is the name of its type, without the namespace.</summary>
+/// <param name="name">The name, unique among the cases of each union. After you rename a type, pass its earlier name.</param>
+[AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct | AttributeTargets.Enum | AttributeTargets.Interface, Inherited = false)]
+public sealed class RoomCaseAttribute(string name) : Attribute
+{
+    /// <summary>The name of the case.</summary>
+    public string Name { get; } = name;
+}

@@ -1,5 +1,7 @@
 using System.Runtime.Serialization;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
@@ -54,6 +56,7 @@ public interface IRoomHistory
 /// <param name="Value">What the room has appended.</param>
 [DataContract]
 public sealed record HistoryEntry<T>([property: DataMember] long Number, [property: DataMember] T Value)
+    : IStoredEntry
 {
     /// <summary>Identifies the history in a watch; otherwise <see langword="null"/>. Clients compare it, so keep it when you map an entry.</summary>
     /// <remarks>It is not part of the equality.</remarks>
@@ -65,6 +68,12 @@ public sealed record HistoryEntry<T>([property: DataMember] long Number, [proper
     [DataMember(EmitDefaultValue = false)]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RoomTag { get; init; }
+
+    /// <inheritdoc cref="IStoredEntry.Hide"/>
+    [JsonIgnore]
+    internal Action<JsonNode?>? Hide { get; init; }
+
+    Action<JsonNode?>? IStoredEntry.Hide => Hide;
 
     /// <inheritdoc/>
     public bool Equals(HistoryEntry<T>? other) => other is not null && (Number, Value).Equals((other.Number, other.Value));

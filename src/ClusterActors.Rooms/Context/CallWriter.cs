@@ -32,8 +32,7 @@ internal readonly struct CallWriter(RoomContext context, RoomType type, string i
     {
         try
         {
-            var escaped = method.Call.WriteEscaped(call);
-            var json = JsonText.Compact(escaped);
+            var (json, escaped) = method.Call.WriteCall(call);
             return json.Length > context.Options.MaxCallBytes
                 ? throw TooLarge(method, json.Length)
                 : new SerializedCall(method.Name, json) { Carrier = method.Call, Escaped = escaped };

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Types;
@@ -23,14 +24,14 @@ internal static class HistoryFollower
     public static IAsyncEnumerable<HistoryChange<T>> ChangesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
         new Followers<HistoryChange<T>>(room, tag => new HistoryFollower<T, HistoryChange<T>>(
-                features, type, room, reader, (id, number, kind, value) => new(number, kind, value) { HistoryId = id, RoomTag = tag })
+                features, type, room, reader, (id, number, kind, value, hide) => new(number, kind, value) { HistoryId = id, RoomTag = tag, Hide = hide })
             .FollowAsync(after, withEdits: true, cancellation));
 
     /// <inheritdoc cref="IRoomRef.WatchHistoryAsync"/>
     public static IAsyncEnumerable<HistoryEntry<T>> EntriesAsync<T>(
         RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, long after, CancellationToken cancellation) =>
         new Followers<HistoryEntry<T>>(room, tag => new HistoryFollower<T, HistoryEntry<T>>(
-                features, type, room, reader, (id, number, _, value) => new(number, value!) { HistoryId = id, RoomTag = tag })
+                features, type, room, reader, (id, number, _, value, hide) => new(number, value!) { HistoryId = id, RoomTag = tag, Hide = hide })
             .FollowAsync(after, withEdits: false, cancellation));
 
     // Clients compare the tags of different instances, so the hash must never change.
@@ -50,7 +51,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private readonly RoomFeeds _feeds;
     private readonly RoomType _type;
     private readonly CheckedReader? _reader;
-    private readonly Func<string, long, HistoryChangeKind, T?, TItem> _toItem;
+    private readonly Func<string, long, HistoryChangeKind, T?, Action<JsonNode?>?, TItem> _toItem;
 
     // The history that is followed; empty until it has an entry. Each item carries the first digits.
     private string _id = "";
@@ -67,7 +68,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private long _revision;
 
     public HistoryFollower(
-        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, Func<string, long, HistoryChangeKind, T?, TItem> toItem)
+        RoomFeatures features, RoomType type, RoomKey room, CheckedReader? reader, Func<string, long, HistoryChangeKind, T?, Action<JsonNode?>?, TItem> toItem)
         : base(features.Context, features.Segments, room, reader)
     {
         _feeds = features.Feeds;
@@ -234,9 +235,9 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     {
         var isNew = number > _given;
         if (!TryRead(number, item, out var value))
-            return isNew ? null : _toItem(_shortId, number, HistoryChangeKind.Erased, default);
+            return isNew ? null : _toItem(_shortId, number, HistoryChangeKind.Erased, default, null);
         _given = Math.Max(_given, number);
-        return _toItem(_shortId, number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value);
+        return _toItem(_shortId, number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value, FilterOf<T>(item));
     }
 
     private bool TryRead(long number, HistoryItem item, out T? value)

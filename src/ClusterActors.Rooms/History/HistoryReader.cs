@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
@@ -43,7 +44,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         // A serializer may not know the hidden class of a collection expression.
         return before > 1 && before <= Log.First
             ? throw Trimmed()
-            : page.ConvertAll(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)));
+            : page.ConvertAll(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)) { Hide = FilterOf<T>(each.Item) });
     }
 
     protected static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };
@@ -100,10 +101,12 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     {
         try
         {
+            var json = context.Types.Json.EntryClasses.ForReader(typeof(T), item.Class, item.Value!)!;
+            var read = context.Types.Json.Dialects.Read(json, typeof(T));
+
             // An entry without a name may be of any class, so its members say nothing about a rename.
-            var read = context.Types.Json.ForStored(typeof(T)).Dialects.Read(item.Value!, typeof(T));
             if (item.Class is not null)
-                RenamedMembers.Check(item.Value!, typeof(T), read);
+                RenamedMembers.Check(json, typeof(T), read);
             return (T)read.Value!;
         }
         catch (Exception failure) when (OutOfMemory.HasCaused(failure))
@@ -116,6 +119,12 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
                 RoomError.UnreadableState, $"Entry {number} of the history of {room} cannot be read as {typeof(T).Name}: {failure.Message}");
         }
     }
+
+    /// <summary>Returns the <see cref="IStoredEntry.Hide"/> of an entry that is read as a type.</summary>
+    protected Action<JsonNode?>? FilterOf<T>(HistoryItem item) =>
+        EntryClasses.NameOf(typeof(T)) is null && item.Class is { } name
+            ? context.Types.Published.RawEntries.FilterOf(context.Types.Json.EntryClasses.ContractsOf(name))
+            : null;
 
     /// <summary>Reports an entry that is missing from the store. If this returns, the entry counts as erased.</summary>
     protected virtual void OnLost(string problem)

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using ClusterActors.Core.Telemetry;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Primitives;
 
@@ -25,7 +24,7 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
             {
                 throw new JsonException(
                     $"The enum {typeof(T).Name} has no member {Wording.Quote(reader.GetString()!)}. "
-                    + "Put it back, or keep the name of a renamed member with [JsonStringEnumMemberName].");
+                    + "Deploy the release that has it, or keep the name of a renamed member with [JsonStringEnumMemberName].");
             }
         }
 
@@ -47,19 +46,21 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     /// It then saves them in that way. If one of them has numbers or another spelling, the others must therefore remain numbers. They also do
     /// beside a converter that may choose a class by an enum, because it writes that enum with these options, and reads it by hand.
     /// </remarks>
-    /// <exception cref="ArgumentException">An enum without a converter is a case of a union.</exception>
     public static bool Suit(JsonTypeInfo contract)
     {
-        HashSet<Type> parts = [];
-        AddParts(contract, parts);
-        var enums = parts.Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
-        var contracts = parts.Select(contract.Options.GetTypeInfo).ToList();
-        foreach (var part in contracts)
-            RefuseAsCase(enums[false], part, contract.Type);
-        if (contracts.Any(MayChooseClassByEnum))
-            return false;
-        return enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
+        var contracts = ContractsIn(contract);
+        var enums = contracts.Select(part => part.Type)
+            .Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
+        return !contracts.Any(MayChooseClassByEnum) && enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
     }
+
+    /// <summary>Whether an enum without a converter is a case of a union in a type. In a call, version 0.17 finds that case only as a number.</summary>
+    public static bool IsCaseIn(JsonTypeInfo contract) => ContractsIn(contract).Where(part => part.Kind == JsonTypeInfoKind.Union)
+        .SelectMany(union => union.UnionCases, (union, each) => JsonParts.ContractOf(each.CaseType, union).Type)
+        .Any(type => type.IsEnum && !DeclaresConverter(type));
+
+    /// <summary>Whether a type is or contains a union.</summary>
+    public static bool HasUnion(JsonTypeInfo contract) => ContractsIn(contract).Exists(part => part.Kind == JsonTypeInfoKind.Union);
 
     public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum && (overridesAttributes || !DeclaresConverter(typeToConvert));
 
@@ -72,20 +73,15 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
         ? IsBaseWithEnum(contract.Type)
         : contract.Properties.Any(property => property.CustomConverter is not null && IsBaseWithEnum(property.PropertyType));
 
-    // A union tells its cases apart by their kind of JSON value, so a name could be taken for another case. A number could change its meaning.
-    private static void RefuseAsCase(IEnumerable<Type> enums, JsonTypeInfo union, Type stored)
-    {
-        if (union.UnionCases.Select(each => JsonParts.ContractOf(each.CaseType, union).Type).FirstOrDefault(enums.Contains) is { } type)
-        {
-            throw new ArgumentException(
-                $"{TypeNames.Of(stored)} cannot be stored, because its union {TypeNames.Of(union.Type)} has the enum {type.Name} as a case, "
-                + "which would be a number. Wrap that case in a record. "
-                + "If the union then has several records, give it [JsonUnion(TypeClassifier = typeof(JsonUnionTypeStructuralClassifier))].");
-        }
-    }
-
     private static bool IsBaseWithEnum(Type type) =>
         type.IsAbstract && !RoomContracts.IsFramework(type) && type.GetProperties().Any(property => property.PropertyType.IsEnum);
+
+    private static List<JsonTypeInfo> ContractsIn(JsonTypeInfo contract)
+    {
+        HashSet<Type> parts = [];
+        AddParts(contract, parts);
+        return [.. parts.Select(contract.Options.GetTypeInfo)];
+    }
 
     private static void AddParts(JsonTypeInfo contract, HashSet<Type> parts)
     {

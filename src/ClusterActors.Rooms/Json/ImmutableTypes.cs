@@ -55,6 +55,10 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         nameof(JsonSerializerOptions.PropertyNamingPolicy), nameof(JsonSerializerOptions.Converters), nameof(JsonSerializerOptions.TypeInfoResolverChain),
     ];
 
+    // The mutable lists in the value that this thread is checking.
+    [ThreadStatic]
+    private static HashSet<object>? _mutableLists;
+
     private readonly bool _hasDefaultOptions = typeof(JsonSerializerOptions).GetProperties(BindingFlags.Public | BindingFlags.Instance)
         .All(option => HarmlessOptions.Contains(option.Name) || PublishedJson.HasDefault(configured, option));
 
@@ -63,7 +67,19 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
     public Func<object?, long>? CompileMaxBytes(Type type) => Compile(type, withLists: false);
 
     /// <summary>Returns a function that tells whether a value would certainly come back from its JSON unchanged. It may contain lists.</summary>
-    public Func<object?, bool> CompileIsExact(Type type) => Compile(type, withLists: true) is { } maxBytes ? value => maxBytes(value) < NeedsJson : _ => false;
+    public Func<object?, bool> CompileIsExact(Type type) => Compile(type, withLists: true) is { } maxBytes ? value => IsExact(maxBytes, value) : _ => false;
+
+    private static bool IsExact(Func<object?, long> maxBytes, object? value)
+    {
+        try
+        {
+            return maxBytes(value) < NeedsJson;
+        }
+        finally
+        {
+            _mutableLists = null;
+        }
+    }
 
     private static long BytesOfList<TList, TItem>(TList? list, Func<TItem, long> bytesOfItem)
         where TList : IReadOnlyList<TItem>
@@ -71,6 +87,10 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         if (list is null)
             return SimpleBytes;
         if (list.GetType() != typeof(TList) || list is ImmutableArray<TItem> { IsDefault: true })
+            return NeedsJson;
+
+        // A list that appears twice would come back as two.
+        if (list is List<TItem> or TItem[] { Length: > 0 } && !(_mutableLists ??= new(ReferenceEqualityComparer.Instance)).Add(list))
             return NeedsJson;
         var sum = SimpleBytes;
         for (var index = 0; index < list.Count && sum < NeedsJson; index++)
@@ -83,6 +103,15 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         : null;
 
     private static long BytesOf(string text) => (BytesPerCharacter * text.Length) + 4;
+
+    // An enum travels by name, and one of flags can have all of its names.
+    private static long MaxBytesOfEnum(Type type)
+    {
+        var names = type.GetFields(BindingFlags.Public | BindingFlags.Static)
+            .Select(member => BytesOf(member.GetCustomAttribute<JsonStringEnumMemberNameAttribute>()?.Name ?? member.Name))
+            .Append(SimpleBytes);
+        return type.IsDefined(typeof(FlagsAttribute), inherit: false) ? names.Sum() : names.Max();
+    }
 
     private static bool IsCustomized(MemberInfo member) => member.CustomAttributes.Any(
         attribute => attribute.AttributeType.IsAssignableTo(typeof(JsonAttribute)) && attribute.AttributeType != typeof(JsonPropertyNameAttribute));
@@ -159,7 +188,9 @@ internal sealed class ImmutableTypes(JsonSerializerOptions configured, JsonSeria
         var type = value.Type;
         if (depth > MaxDepth || IsCustomized(type) || configured.Converters.Any(converter => converter.CanConvert(type)))
             return null;
-        if (type.IsEnum || Simple.Contains(type))
+        if (type.IsEnum)
+            return Expression.Constant(MaxBytesOfEnum(type));
+        if (Simple.Contains(type))
             return Expression.Constant(SimpleBytes);
         if (Checked.TryGetValue(type, out var check))
             return Expression.Invoke(Expression.Constant(check), value);

@@ -15,6 +15,7 @@ internal sealed class JsonCarrier
     private readonly RoomJson _json;
     private readonly string _role;
     private readonly bool _isPlain;
+    private readonly bool _isState;
     private readonly Func<object?, long>? _maxBytes;
     private readonly Lazy<Func<object?, bool>>? _isExact;
     private bool? _mayVary;
@@ -22,13 +23,15 @@ internal sealed class JsonCarrier
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
     /// <param name="role">What the values are, for errors, such as <c>state</c>, <c>call</c> or <c>reply</c>.</param>
-    /// <param name="checksEveryValue">Whether to read back even the values of a plain type, if its constructor may reject them.</param>
+    /// <param name="checksEveryValue">Whether it is a state. Even a plain value is then read back, and must not share a mutable object.</param>
     public JsonCarrier(RoomJson json, Type type, string role, bool checksEveryValue = false)
     {
         _application = json;
         _json = json.For(type);
         _role = role;
         Contract = _json.Options.GetTypeInfo(type);
+        Written = EnumNames.IsCaseIn(Contract) ? Contract : _json.ForStored(type).Options.GetTypeInfo(type);
+        _isState = checksEveryValue;
         _isPlain = !checksEveryValue && _json.Comparer.IsPlain(type);
         _maxBytes = checksEveryValue ? null : _json.Immutable.CompileMaxBytes(type);
         _isExact = checksEveryValue ? new(() => _json.Immutable.CompileIsExact(type)) : null;
@@ -36,36 +39,31 @@ internal sealed class JsonCarrier
 
     public JsonTypeInfo Contract { get; }
 
+    /// <summary>The contract that <see cref="Write(object?)"/> uses. It has the names of enums, also where <see cref="Contract"/> has numbers.</summary>
+    public JsonTypeInfo Written { get; }
+
     /// <summary>Whether equal values may have different JSON, because the application's code writes some of it.</summary>
     public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract);
+
+    private JsonTypeInfo ForKeys => field ??= EnumNames.HasUnion(Contract) ? _json.ForKeys.GetTypeInfo(Contract.Type) : Contract;
 
     /// <summary>Returns a value that may pass by reference and certainly fits a size limit; otherwise <see langword="null"/>.</summary>
     public SharedValue? TryShare(object? value, int limit) => _maxBytes?.Invoke(value) <= limit ? new SharedValue(value, this) : null;
 
     /// <summary>Writes a value, with its text as UTF-8.</summary>
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
-    public byte[] Write(object? value) => JsonText.Compact(WriteEscaped(value));
+    public byte[] Write(object? value) => JsonText.Compact(TryWriteNames(value) ?? WriteWith(Contract, value));
 
-    /// <summary>Writes a value exactly as the user's options do, and as version 0.11 has stored it.</summary>
+    /// <summary>Writes a value for the keys of calls, exactly as version 0.11 has: with the user's escapes, and with numbers for enums.</summary>
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
-    public byte[] WriteEscaped(object? value)
-    {
-        byte[] bytes;
-        Difference? difference;
-        try
-        {
-            bytes = JsonSerializer.SerializeToUtf8Bytes(value, Contract);
-            difference = NeedsCheck(value, bytes) ? _json.Comparer.Compare(value, JsonSerializer.Deserialize(bytes, Contract)) : null;
-        }
-        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
-        {
-            // The constructors, properties and converters of the type can throw anything.
-            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");
-        }
+    public byte[] WriteEscaped(object? value) => WriteWith(ForKeys, value);
 
-        if (difference is not null)
-            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
-        return _json == _application ? bytes : ForOlderVersions(value, bytes);
+    /// <summary>Returns the results of <see cref="Write(object?)"/> and of <see cref="WriteEscaped"/>.</summary>
+    /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
+    public (byte[] Json, byte[] Escaped) WriteCall(object value)
+    {
+        var escaped = WriteEscaped(value);
+        return (Written == ForKeys ? JsonText.Compact(escaped) : Write(value), escaped);
     }
 
     /// <summary>Writes a value that is limited by <see cref="RoomOptions.MaxCallBytes"/>.</summary>
@@ -80,7 +78,7 @@ internal sealed class JsonCarrier
     {
         try
         {
-            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Contract));
+            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written));
         }
         catch (Exception)
         {
@@ -105,6 +103,43 @@ internal sealed class JsonCarrier
         var read = _application.Dialects.Read(bytes, Contract.Type);
         RenamedMembers.Check(bytes, Contract.Type, read);
         return read.Value;
+    }
+
+    private byte[]? TryWriteNames(object? value)
+    {
+        try
+        {
+            return Written == Contract ? null : WriteWith(Written, value, mustCheck: MayVary);
+        }
+        catch (RefusedException)
+        {
+            // A converter can write an enum with the options, and read its number by hand. Any other failure recurs with numbers.
+            return null;
+        }
+    }
+
+    private byte[] WriteWith(JsonTypeInfo contract, object? value, bool mustCheck = false)
+    {
+        byte[] bytes;
+        Difference? difference = null;
+        try
+        {
+            bytes = JsonSerializer.SerializeToUtf8Bytes(value, contract);
+            if (mustCheck || NeedsCheck(value, bytes))
+            {
+                var copy = JsonSerializer.Deserialize(bytes, contract);
+                difference = _isState ? _json.Comparer.CompareWithReferences(value, copy) : _json.Comparer.Compare(value, copy);
+            }
+        }
+        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
+        {
+            // The constructors, properties and converters of the type can throw anything.
+            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name} cannot be written as JSON and read again: {failure.Message}");
+        }
+
+        if (difference is not null)
+            throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
+        return _json == _application ? bytes : ForOlderVersions(value, bytes);
     }
 
     // Readers try the application's options first, so the writer must use a spelling that those read correctly. A converter may accept

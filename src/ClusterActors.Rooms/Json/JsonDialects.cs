@@ -33,7 +33,7 @@ internal sealed class JsonDialects(RoomJson own, Func<JsonSerializerOptions, Roo
     {
         var standard = own.For(type);
         if (standard == own)
-            return ReadWithOwnOptions(bytes, type);
+            return own.ForStored(type).Dialects.ReadWithOwnOptions(bytes, type);
 
         // The application's options may have written the product's value. They come first, because an encrypted text is a valid string too.
         try

@@ -18,6 +18,7 @@ internal static class JsonParts
     public const string Id = "id";
 
     private static readonly string[] Keys = [Id, "key", "name"];
+    private static readonly JsonSerializerOptions Deep = new(JsonSerializerOptions.Default) { MaxDepth = RawJson.Deep.MaxDepth };
 
     /// <summary>Lists the direct parts of a value. It leaves out the members that the running code computes, ignores or converts.</summary>
     public static IEnumerable<JsonPart> Of(JsonNode? json, JsonTypeInfo contract) => (json, contract.Kind) switch
@@ -26,14 +27,14 @@ internal static class JsonParts
         (JsonObject entries, JsonTypeInfoKind.Dictionary) =>
             entries.Select(entry => new JsonPart(entry.Key, entry.Value, ContractOf(contract.ElementType!, contract))),
         (JsonObject members, JsonTypeInfoKind.Object) => MembersOf(members, contract),
-        (_, JsonTypeInfoKind.Union) when CaseOf(json, contract) is { } chosen => Of(json, chosen),
+        (_, JsonTypeInfoKind.Union) when CaseOf(json, contract) is var (value, chosen) && chosen.Kind != JsonTypeInfoKind.Union => Of(value, chosen),
         _ => [],
     };
 
     /// <summary>Lists the objects in a value at any depth, the outer ones first, each with its declared contract.</summary>
     public static IEnumerable<(JsonObject Json, JsonTypeInfo Contract)> ObjectsIn(JsonNode? json, JsonTypeInfo contract)
     {
-        contract = CaseOf(json, contract) ?? contract;
+        (json, contract) = CaseOf(json, contract);
         var inner = Of(json, contract).SelectMany(part => part.Contract is null ? [] : ObjectsIn(part.Value, part.Contract));
         return json is JsonObject members && contract.Kind == JsonTypeInfoKind.Object ? inner.Prepend((members, contract)) : inner;
     }
@@ -70,28 +71,11 @@ internal static class JsonParts
             ? ContractOf(type, contract)
             : contract;
 
-    /// <summary>Returns the contract of the case that an object or an array has, if it is the value of a union; otherwise <see langword="null"/>.</summary>
-    /// <remarks>The JSON can be of another dialect, so this reads it only if the union has a classifier.</remarks>
-    public static JsonTypeInfo? CaseOf(JsonNode? json, JsonTypeInfo contract)
-    {
-        if (contract.Kind != JsonTypeInfoKind.Union || json is not (JsonObject or JsonArray))
-            return null;
-        if (contract.TypeClassifier is null)
-        {
-            return VariantsOf(contract).Select(type => ContractOf(type, contract)).FirstOrDefault(each =>
-                json is JsonArray ? each.Kind == JsonTypeInfoKind.Enumerable : each.Kind is JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary);
-        }
-
-        try
-        {
-            return json.Deserialize(contract) is { } union && contract.UnionDeconstructor!(union).CaseType is { } type ? ContractOf(type, contract) : null;
-        }
-        catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
-        {
-            // A classifier or a constructor can throw anything. Reading the whole value reports that.
-            return null;
-        }
-    }
+    /// <summary>Returns the JSON and the contract of the case that a union's object or array has. Any other value is returned as it is.</summary>
+    public static (JsonNode? Json, JsonTypeInfo Contract) CaseOf(JsonNode? json, JsonTypeInfo contract) =>
+        json is JsonObject or JsonArray && UnionCases.Of(contract)?.Open(JsonElement.Parse(json.ToJsonString(Deep), RawJson.Deep)).Case is { } type
+            ? CaseOf(UnionCases.Unwrap(json), ContractOf(type, contract))
+            : (json, contract);
 
     /// <summary>Lists the other types that a value can have: its derived types, or the cases of a union.</summary>
     public static IEnumerable<Type> VariantsOf(JsonTypeInfo contract) =>

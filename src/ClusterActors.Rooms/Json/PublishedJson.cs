@@ -34,6 +34,7 @@ internal sealed class PublishedJson
         _reader = new ValueReader(written, contracts);
         _encoder = chosen.Encoder;
         Options = chosen;
+        RawEntries = new(chosen, rooms.InspectPublished);
 
         // Hubs have the relaxed encoder by default. Any other is the application's choice.
         _keepsEscapes = chosen.Encoder is { } encoder && encoder != JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
@@ -41,6 +42,8 @@ internal sealed class PublishedJson
 
     /// <summary>The application's options that apply, without the fields and derived types that the writer adds.</summary>
     public JsonSerializerOptions Options { get; }
+
+    public RawEntries RawEntries { get; }
 
     /// <summary>Returns a copy of options that passes each contract to a modifier.</summary>
     public static JsonSerializerOptions Inspected(JsonSerializerOptions options, Action<JsonTypeInfo> inspect) => new(options)

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Primitives;
 
@@ -15,6 +16,7 @@ internal sealed class RoomJson
     private readonly ConcurrentDictionary<Type, JsonCarrier> _inputs = new();
     private readonly ConcurrentDictionary<Type, RoomJson> _stored = new();
     private readonly Assembly[] _assemblies = [];
+    private readonly Lazy<JsonSerializerOptions> _standard;
 
     /// <param name="configured">The user's options, which must be read-only.</param>
     /// <param name="rooms">The room classes.</param>
@@ -25,12 +27,12 @@ internal sealed class RoomJson
     {
         Configured = configured;
         Contracts = contracts;
-        Options = contracts.Extend(configured);
+        _standard = new(() => ReadOnly(contracts.Extend(configured)));
+        Options = WithNamedCases(isForKeys: false);
         if (storesNames)
             Options.Converters.Add(new EnumNames(overridesAttributes: false));
         Options.MakeReadOnly();
-        Strict = new JsonSerializerOptions(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow };
-        Strict.MakeReadOnly();
+        Strict = ReadOnly(new(Options) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow });
         Comparer = new ValueComparer(Options);
         Immutable = new ImmutableTypes(configured, Options);
         Dialects = new JsonDialects(this, other => new RoomJson(other, contracts, storesNames));
@@ -41,11 +43,14 @@ internal sealed class RoomJson
 
     public RoomContracts Contracts { get; }
 
-    /// <summary>The options with <see cref="RoomContracts"/>. They skip unknown members.</summary>
+    /// <summary>The options with <see cref="RoomContracts"/> and <see cref="UnionCases"/>. They skip unknown members.</summary>
     public JsonSerializerOptions Options { get; }
 
     /// <summary>The same options, except that they throw at an unknown member.</summary>
     public JsonSerializerOptions Strict { get; }
+
+    /// <summary>The options that write the JSON from which the keys of calls are derived. It must stay as every release has written it.</summary>
+    public JsonSerializerOptions ForKeys => field ??= ReadOnly(WithNamedCases(isForKeys: true));
 
     public ValueComparer Comparer { get; }
 
@@ -67,8 +72,7 @@ internal sealed class RoomJson
     /// <summary>Returns the serializer for a type. The product's own calls and states, such as those of schedules, have the default options.</summary>
     public RoomJson For(Type type) => IsOfProduct(type) ? WithDefaults : this;
 
-    /// <summary>Returns the serializer for a state, an entry or an input. It writes enums as names, so that their numbers can change.</summary>
-    /// <remarks>Calls and replies keep the numbers, because the keys of calls are derived from their JSON.</remarks>
+    /// <summary>Returns the serializer that writes the enums of a type as names, so that their numbers can change. It reads both.</summary>
     public RoomJson ForStored(Type type) => _stored.GetOrAdd(
         type, static (type, json) => !IsOfProduct(type) && EnumNames.Suit(json.Options.GetTypeInfo(type)) ? json.WithEnumNames : json, this);
 
@@ -88,6 +92,12 @@ internal sealed class RoomJson
             ? RootOf(parent)
             : type;
 
+    private static JsonSerializerOptions ReadOnly(JsonSerializerOptions options)
+    {
+        options.MakeReadOnly();
+        return options;
+    }
+
     private static bool IsOfProduct(Type type) => type.Assembly == typeof(RoomJson).Assembly && !type.IsGenericType && !type.IsVisible;
 
     private static Assembly[] AssembliesOf(IEnumerable<RoomClass> rooms) =>
@@ -99,4 +109,11 @@ internal sealed class RoomJson
             .Select(type => type.Assembly)
             .Distinct(),
     ];
+
+    private JsonSerializerOptions WithNamedCases(bool isForKeys)
+    {
+        var options = Contracts.Extend(Configured);
+        options.TypeInfoResolver = options.TypeInfoResolver!.WithAddedModifier(contract => UnionCases.Extend(contract, _standard, isForKeys));
+        return options;
+    }
 }

@@ -12,11 +12,12 @@ namespace ClusterActors.Rooms.Json;
 internal static class UnknownMembers
 {
     /// <summary>Lists the unknown members at any depth.</summary>
-    /// <remarks>The value of a union is unknown as a whole if its classifier finds no case, as under another naming policy.</remarks>
+    /// <remarks>The value of a union is unknown as a whole if its case is not found, as under another naming policy.</remarks>
     public static IEnumerable<(string Path, JsonNode? Value)> Find(JsonNode? json, JsonTypeInfo contract)
     {
-        if (contract is { Kind: JsonTypeInfoKind.Union, TypeClassifier: not null } && json is JsonObject or JsonArray)
-            return JsonParts.CaseOf(json, contract) is { } chosen ? Find(json, chosen) : [(json.GetPath(), json)];
+        (json, contract) = JsonParts.CaseOf(json, contract);
+        if (contract.Kind == JsonTypeInfoKind.Union && json is JsonObject or JsonArray)
+            return [(json.GetPath(), json)];
         return JsonParts.Of(json, contract)
             .SelectMany(part => part.Contract is null ? [(part.Value?.GetPath() ?? part.Name, part.Value)] : Find(part.Value, part.Contract));
     }
@@ -32,10 +33,11 @@ internal static class UnknownMembers
 
     private static void CarryOver(JsonNode? stored, JsonNode? next, JsonTypeInfo contract, HashSet<JsonNode> kept)
     {
-        if (JsonParts.CaseOf(stored, contract) is { } chosen)
+        if (contract.Kind == JsonTypeInfoKind.Union)
         {
-            if (JsonParts.CaseOf(next, contract) == chosen)
-                CarryOver(stored, next, chosen, kept);
+            var (was, now) = (JsonParts.CaseOf(stored, contract), JsonParts.CaseOf(next, contract));
+            if (was.Contract == now.Contract && now.Contract.Kind != JsonTypeInfoKind.Union)
+                CarryOver(was.Json, now.Json, now.Contract, kept);
         }
         else if (stored is JsonArray storedItems && next is JsonArray nextItems && contract.Kind == JsonTypeInfoKind.Enumerable)
         {

@@ -29,7 +29,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     /// <param name="Kind">How the serializer treats the type.</param>
     /// <param name="Fields">The fields to compare.</param>
     /// <param name="Comparer">The comparer of a set or a dictionary.</param>
-    private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer);
+    /// <param name="Item">The declared type of a collection's items.</param>
+    /// <param name="IsMutable">Whether an object can change, apart from the objects that it refers to.</param>
+    private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer, Type? Item = null, bool IsMutable = false);
 
     /// <summary>Ends cycles, and limits the recursion. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
     private struct CycleGuard
@@ -39,6 +41,8 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
 
         // The rest of each long chain, such as the nodes of a linked collection.
         public Queue<(object Value, object Copy)>? Postponed;
+
+        public MutableObjects? Mutable;
     }
 
     private const int TrailDepth = 16;
@@ -51,17 +55,21 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
 
     /// <summary>Returns the first difference, or <see langword="null"/> if there is none.</summary>
-    public Difference? Compare(object? value, object? copy)
-    {
-        var trail = default(CycleGuard);
-        var difference = Compare(value, copy, ref trail);
-        while (difference is null && trail.Postponed?.TryDequeue(out var next) == true)
-        {
-            trail.Depth = TrailDepth;
-            difference = Compare(next.Value, next.Copy, ref trail)?.Under("..");
-        }
+    public Difference? Compare(object? value, object? copy) => Compare(value, copy, mutable: null);
 
-        return difference;
+    /// <summary>Like <see cref="Compare(object?, object?)"/>, but a mutable object that has become two objects is a difference too.</summary>
+    public Difference? CompareWithReferences(object? value, object? copy)
+    {
+        var mutable = new MutableObjects();
+        var difference = Compare(value, copy, mutable);
+        if (difference?.Problem != MutableObjects.Split.Problem || mutable.Shared is not { } shared)
+            return difference;
+        var first = Compare(value, copy, new MutableObjects(wanted: shared));
+        return difference with
+        {
+            Problem = $"is the same mutable object as {value!.GetType().Name}{first?.Path}, and they would come back as two objects. "
+                + "Keep it in one place and refer to it by an id, store a copy, or make it immutable",
+        };
     }
 
     /// <summary>Whether the declaration of a type shows that its values need no comparison, unless they are of a derived type.</summary>
@@ -107,6 +115,19 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
         return comparer == usual || (!sorts && ReferenceEquals(comparer, StringComparer.Ordinal)) ? null : comparer;
     }
 
+    private Difference? Compare(object? value, object? copy, MutableObjects? mutable)
+    {
+        var trail = new CycleGuard { Mutable = mutable };
+        var difference = Compare(value, copy, declared: null, ref trail);
+        while (difference is null && trail.Postponed?.TryDequeue(out var next) == true)
+        {
+            trail.Depth = TrailDepth;
+            difference = Compare(next.Value, next.Copy, declared: null, ref trail)?.Under("..");
+        }
+
+        return difference;
+    }
+
     private bool IsPlain(Type type, HashSet<Type> seen)
     {
         type = Nullable.GetUnderlyingType(type) ?? type;
@@ -133,23 +154,25 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
 
     private Shape ShapeOf(Type type) => _shapes.GetOrAdd(type, static (type, owner) =>
     {
-        var kind = JsonTypeInfoKind.Object;
+        (JsonTypeInfoKind Kind, Type? Item) contract = (JsonTypeInfoKind.Object, null);
         try
         {
-            kind = owner.options.GetTypeInfo(type).Kind;
+            var found = owner.options.GetTypeInfo(type);
+            contract = (found.Kind, found.ElementType);
         }
         catch (Exception failure) when (failure is InvalidOperationException or NotSupportedException or ArgumentException)
         {
             // A private field can have a type that has no JSON contract. Its fields can still be compared.
         }
 
-        var isCollection = kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
-        return kind == JsonTypeInfoKind.None || (isCollection && !typeof(IEnumerable).IsAssignableFrom(type))
-            ? new Shape(JsonTypeInfoKind.None, [], null)
-            : new Shape(kind, FieldsOf(type, isCollection, owner.comparesCopies), isCollection ? RoomContracts.ComparerOf(type) : null);
+        var isCollection = contract.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
+        if (contract.Kind == JsonTypeInfoKind.None || (isCollection && !typeof(IEnumerable).IsAssignableFrom(type)))
+            return new Shape(JsonTypeInfoKind.None, [], null, IsMutable: type == typeof(byte[]));
+        var fields = FieldsOf(type, isCollection, owner.comparesCopies);
+        return new Shape(contract.Kind, fields, isCollection ? RoomContracts.ComparerOf(type) : null, contract.Item, MutableObjects.CanChange(type, fields));
     }, (options, comparesCopies));
 
-    private Difference? Compare(object? value, object? copy, ref CycleGuard trail)
+    private Difference? Compare(object? value, object? copy, Type? declared, ref CycleGuard trail)
     {
         switch (value, copy)
         {
@@ -164,7 +187,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
                     ? null
                     : other.Contains('\uFFFD', StringComparison.Ordinal) ? new("", "has half of a surrogate pair, which JSON cannot hold") : Lost;
             case (JsonNode node, JsonNode other):
-                return JsonNode.DeepEquals(node, other) ? null : Lost;
+                return JsonNode.DeepEquals(node, other) ? (node is JsonValue ? null : trail.Mutable?.Add(node, other, declared: null)) : Lost;
         }
 
         var type = value.GetType();
@@ -174,7 +197,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
             return new(
                 "",
                 $"is a {type.Name} and would come back as a {copy.GetType().Name}. Declare it with its own type, or add [JsonDerivedType] to its base type");
-        if (shape.Kind != JsonTypeInfoKind.Object && (!isCollection || type.IsValueType) && value.Equals(copy))
+        if (shape.IsMutable && trail.Mutable?.Add(value, copy, declared) is { } split)
+            return split;
+
+        // Equal unions can still hide a second reference.
+        var hasCase = shape.Kind == JsonTypeInfoKind.Union && trail.Mutable is not null;
+        if (shape.Kind != JsonTypeInfoKind.Object && (!isCollection || type.IsValueType) && !hasCase && value.Equals(copy))
             return null;
 
         // A converter may normalize a value. That is its author's decision.
@@ -201,7 +229,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     {
         foreach (var field in shape.Fields)
         {
-            if (Compare(field.GetValue(value), field.GetValue(copy), ref trail) is { } difference)
+            // The fields of a collection are its own business. It counts as mutable if it offers a way to change them.
+            var declared = shape.Item is null ? field.FieldType : typeof(IEnumerable);
+            if (Compare(field.GetValue(value), field.GetValue(copy), declared, ref trail) is { } difference)
                 return difference.Under($".{NameOf(field)}");
         }
 
@@ -220,35 +250,37 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
         }
 
         if (value is IDictionary entries && copy is IDictionary others && entries.Count == others.Count && entries.Keys.Cast<object>().All(others.Contains))
-            return CompareEntries(entries, others, ref trail);
+            return CompareEntries(entries, others, shape.Item, ref trail);
         List<object?> items = [.. value.Cast<object?>()], copies = [.. copy.Cast<object?>()];
         if (items.Count != copies.Count)
             return Lost;
-        var difference = CompareItems(items, copies, ref trail);
+        var known = trail.Mutable?.Count ?? 0;
+        var difference = CompareItems(items, copies, shape.Item, ref trail);
         if (difference is null || (shape.Comparer is null && value is not IDictionary))
             return difference;
 
         // Sets and dictionaries have no order to keep.
         trail.Seen?.ExceptWith(items.OfType<object>());
-        return CompareItems([.. items.OrderBy(JsonOf, StringComparer.Ordinal)], [.. copies.OrderBy(JsonOf, StringComparer.Ordinal)], ref trail);
+        trail.Mutable?.KeepFirst(known);
+        return CompareItems([.. items.OrderBy(JsonOf, StringComparer.Ordinal)], [.. copies.OrderBy(JsonOf, StringComparer.Ordinal)], shape.Item, ref trail);
     }
 
-    private Difference? CompareEntries(IDictionary entries, IDictionary others, ref CycleGuard trail)
+    private Difference? CompareEntries(IDictionary entries, IDictionary others, Type? declared, ref CycleGuard trail)
     {
         foreach (DictionaryEntry entry in entries)
         {
-            if (Compare(entry.Value, others[entry.Key], ref trail) is { } difference)
+            if (Compare(entry.Value, others[entry.Key], declared, ref trail) is { } difference)
                 return difference.Under($"[{entry.Key}]");
         }
 
         return null;
     }
 
-    private Difference? CompareItems(List<object?> items, List<object?> copies, ref CycleGuard trail)
+    private Difference? CompareItems(List<object?> items, List<object?> copies, Type? declared, ref CycleGuard trail)
     {
         for (var index = 0; index < items.Count; index++)
         {
-            if (Compare(items[index], copies[index], ref trail) is { } difference)
+            if (Compare(items[index], copies[index], declared, ref trail) is { } difference)
                 return difference.Under($"[{index}]");
         }
 

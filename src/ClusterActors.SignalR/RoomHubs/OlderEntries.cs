@@ -17,7 +17,7 @@ internal static class OlderEntries
         {
             var entries = await ReadBatchAsync<TEntry>(room, before, Math.Min(missing, BatchSize), cancellation).ConfigureAwait(false);
             foreach (var entry in entries)
-                yield return new(entry.Number, HistoryChangeKind.Appended, entry.Value);
+                yield return new(entry.Number, HistoryChangeKind.Appended, entry.Value) { Hide = entry.Hide };
             if (entries.Count < BatchSize)
                 yield break;
             before = entries[^1].Number;

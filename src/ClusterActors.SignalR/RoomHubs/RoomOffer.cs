@@ -155,7 +155,7 @@ public sealed class RoomOffer
         await foreach (var change in changes.WithCancellation(cancellation).ConfigureAwait(false))
         {
             var value = change.Kind == HistoryChangeKind.Erased ? default : Json.Write(change.Value);
-            yield return new(change.Number, change.Kind, value) { HistoryId = change.HistoryId, RoomTag = change.RoomTag };
+            yield return new(change.Number, change.Kind, value) { HistoryId = change.HistoryId, RoomTag = change.RoomTag, Hide = change.Hide };
         }
     }
 

@@ -180,7 +180,7 @@ public class HistorySpecs
         await AppendAsync(rooms, 20);
         var follower = new HistoryFollower<long, HistoryEntry<long>>(
             rooms.Runtime.Features, rooms.Runtime.Types.Find(RoomHarness.Key.Type)!, RoomHarness.Key, reader: null,
-            (_, number, _, value) => new(number, value));
+            (_, number, _, value, _) => new(number, value));
 
         await using var changes = follower.FollowAsync(heads.Prepend(earlier), right: null, after: -2, withEdits: false, default).Read();
 

@@ -3,6 +3,9 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Requests;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -69,6 +72,18 @@ public class StoredEnumSpecs
             JsonSerializer.Serialize(writer, value, value.GetType(), options);
     }
 
+    [JsonConverter(typeof(AsRole))]
+    private sealed record Rank(Role Role);
+
+    private sealed class AsRole : JsonConverter<Rank>
+    {
+        public override Rank Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => new((Role)reader.GetInt32());
+
+        public override void Write(Utf8JsonWriter writer, Rank value, JsonSerializerOptions options) => JsonSerializer.Serialize(writer, value.Role, options);
+    }
+
+    private union Grant(Role, Seat);
+
     private sealed record Paper(Rights Rights, Person Person);
 
     private sealed record Seat(Role Id, int Count);
@@ -102,7 +117,7 @@ public class StoredEnumSpecs
 
     private sealed record Touch : IRoomCall;
 
-    private sealed record Enter(Role Role) : IRoomCall;
+    private sealed record Enter(Role Role) : IRoomCall<Role[]>;
 
     private sealed class InviteJob(ConcurrentQueue<Role> invited) : IRoomJob<Invite>
     {
@@ -174,7 +189,7 @@ public class StoredEnumSpecs
     {
         public void Handle(Touch call) => Save(State);
 
-        public void Handle(Enter call) => History.Append(new Gate(Rights.Read, call.Role, "ann"));
+        public Role[] Handle(Enter call) => [call.Role];
 
         protected override Desk Initial() => new(Rights.Read, Badge.Press, new Seat(Role.Editor, 1));
     }
@@ -188,31 +203,56 @@ public class StoredEnumSpecs
     }
 
     [Fact]
-    public void A_state_with_a_union_that_has_a_plain_enum_as_a_case_is_refused_at_the_start()
+    public async Task An_enum_that_is_a_case_of_a_union_is_stored_by_name()
     {
-        var failure = Assert.Throws<ArgumentException>(() => TestRoom.Start<GateRoom>());
+        await using var room = TestRoom.Start<GateRoom>();
 
-        Assert.StartsWith("Gate cannot be stored, because its union Pass has the enum Role as a case", failure.Message, StringComparison.Ordinal);
+        await room.CallAsync(new Touch());
+
+        Assert.Contains("""first":{"$value":"Editor","$id":"case:Role"}""", (await room.GetStateAsync<JsonElement>()).GetRawText(), StringComparison.Ordinal);
+        Assert.Equal(new Gate(Rights.Read, Role.Editor, "ann"), await room.GetStateAsync<Gate>());
     }
 
     [Fact]
-    public async Task An_entry_with_a_union_that_has_a_plain_enum_as_a_case_fails_its_call()
+    public async Task Calls_replies_and_stored_one_way_calls_have_names()
     {
-        await using var room = TestRoom.Start<DeskRoom>();
+        await using var rooms = new RoomHarness(services: services => services.AddRoom<DeskRoom>());
+        var method = rooms.Runtime.Types.Of(typeof(DeskRoom)).MethodsByName["Enter"];
+        var writer = new CallWriter(rooms.Runtime.Context, rooms.Runtime.Types.Of(typeof(DeskRoom)), "a");
 
-        var failure = await Assert.ThrowsAnyAsync<Exception>(() => room.CallAsync(new Enter(Role.Editor)));
+        Assert.All([writer.Serialize(new Enter(Role.Editor)), writer.Write(method, new Enter(Role.Editor))], call =>
+        {
+            Assert.Equal("""{"role":"Editor"}""", Encoding.UTF8.GetString(call.Json));
+            Assert.Equal("""{"role":1}""", Encoding.UTF8.GetString(call.Escaped));
+            Assert.Null(KeyHashes.ValuesOf(call));
+        });
+        Assert.Equal("""["Editor"]""", Encoding.UTF8.GetString(CarrierOf<Role[]>().Write(new[] { Role.Editor })));
+        Assert.Equal([Role.Editor], await rooms.Runtime.Get<DeskRoom>("a").CallAsync(new Enter(Role.Editor)));
+    }
 
-        Assert.Contains("its union Pass has the enum Role as a case", failure.Message, StringComparison.Ordinal);
+    [Theory]
+    [InlineData("""{"role":"Editor"}""")]
+    [InlineData("""{"role":1}""")]
+    public void A_call_is_read_with_a_name_or_with_the_number_of_an_earlier_version(string json) =>
+        Assert.Equal(new Enter(Role.Editor), CarrierOf<Enter>().Read(Encoding.UTF8.GetBytes(json), out _));
+
+    [Fact]
+    public void A_call_keeps_numbers_if_its_converter_reads_them_by_hand_or_an_enum_is_a_case()
+    {
+        Assert.Equal("""{"item1":1,"item2":1}""", Encoding.UTF8.GetString(CarrierOf<(Role, Rank)>().Write((Role.Editor, new Rank(Role.Editor)))));
+        Assert.Equal("1", Encoding.UTF8.GetString(CarrierOf<Grant>().Write(new Grant(Role.Editor))));
     }
 
     [Fact]
-    public async Task An_enum_that_is_wrapped_as_the_refusal_advises_is_stored_by_name()
+    public async Task An_enum_in_the_records_of_a_union_with_a_classifier_is_stored_by_name()
     {
         await using var room = TestRoom.Start<BoothRoom>();
 
         await room.CallAsync(new Touch());
 
-        Assert.Equal("""{"first":{"role":"Editor"},"second":{"id":"Viewer","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+        Assert.Equal(
+            """{"first":{"role":"Editor","$id":"case:Staff"},"second":{"id":"Viewer","count":1,"$id":"case:Seat"}}""",
+            (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
@@ -223,7 +263,8 @@ public class StoredEnumSpecs
         await room.CallAsync(new Touch());
 
         Assert.Equal(
-            """{"rights":"Read","first":"Press","second":{"id":"Editor","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+            """{"rights":"Read","first":"Press","second":{"id":"Editor","count":1,"$id":"case:Seat"}}""",
+            (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
@@ -233,7 +274,7 @@ public class StoredEnumSpecs
 
         await room.CallAsync(new Touch());
 
-        Assert.Equal("""{"guest":{"id":"Editor","count":1}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
+        Assert.Equal("""{"guest":{"id":"Editor","count":1,"$id":"case:Seat"}}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
 
     [Fact]
@@ -308,4 +349,6 @@ public class StoredEnumSpecs
 
         Assert.Equal("""{"role":1,"tiles":[0,1]}""", (await room.GetStateAsync<JsonElement>()).GetRawText());
     }
+
+    private static JsonCarrier CarrierOf<T>() => new(new RoomJson(JsonSerializerOptions.Web, []), typeof(T), "call");
 }

@@ -100,19 +100,20 @@ public class TwoReleasesSpecs
     public async Task The_cases_of_a_union_keep_their_unknown_members() => await ChangesAsync(
         """{"sides":[{"id":1,"coins":1},"house",[{"id":2,"coins":2}]],"winner":{"id":3,"coins":3}}""",
         game => game with { Sides = game.Sides!.SetItem(0, new Player(1, 5)), Winner = new Player(3, 7) },
-        """{"round":0,"sides":[{"id":1,"score":5,"coins":1},"house",[{"id":2,"score":0,"coins":2}]],"winner":{"id":3,"score":7,"coins":3},"nextRound":1}""");
+        """{"round":0,"sides":[{"id":1,"score":5,"$id":"case:Player","coins":1},"house",[{"id":2,"score":0,"coins":2}]],"""
+        + """ "winner":{"id":3,"score":7,"$id":"case:Player","coins":3},"nextRound":1}""".TrimStart());
 
     [Fact]
     public async Task A_union_with_a_required_member_loads_beside_an_unknown_member() => await ChangesAsync(
         """{"judge":{"displayName":"ann"},"title":"final"}""",
         game => game with { Round = 1 },
-        """{"round":1,"judge":{"displayName":"ann"},"nextRound":2,"title":"final"}""");
+        """{"round":1,"judge":{"displayName":"ann","$id":"case:Referee"},"nextRound":2,"title":"final"}""");
 
     [Fact]
     public async Task A_union_with_a_classifier_loads_and_keeps_an_unknown_member() => await ChangesAsync(
         """{"fee":{"cardNumber":"1","expiry":"May"}}""",
         game => game with { Round = 1 },
-        """{"round":1,"fee":{"cardNumber":"1","expiry":"May"},"nextRound":2}""");
+        """{"round":1,"fee":{"cardNumber":"1","$id":"case:Card","expiry":"May"},"nextRound":2}""");
 
     [Fact]
     public async Task An_object_with_another_id_does_not_inherit_unknown_members() => await ChangesAsync(

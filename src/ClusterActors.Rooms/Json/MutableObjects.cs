@@ -1,0 +1,66 @@
+using System.Collections;
+using System.Reflection;
+
+namespace ClusterActors.Rooms.Json;
+
+/// <summary>The mutable objects that one comparison has met in a state, each with its copy. It finds an object that has two copies.</summary>
+/// <remarks>The copies decide, so a reference that a constructor, a callback or the serializer restores is no problem.</remarks>
+/// <param name="wanted">An object at whose first place the comparison is to stop, to learn that path.</param>
+internal sealed class MutableObjects(object? wanted = null)
+{
+    /// <summary>The difference at which <see cref="Add"/> stops a comparison.</summary>
+    public static readonly Difference Split = new("", "would come back as two objects");
+
+    private static readonly Type[] ReadOnlyViews =
+    [
+        typeof(IEnumerable), typeof(IEnumerable<>), typeof(IReadOnlyCollection<>), typeof(IReadOnlyList<>), typeof(IReadOnlySet<>),
+        typeof(IReadOnlyDictionary<,>),
+    ];
+
+    private OrderedDictionary<object, (object Copy, bool IsWritable)>? _copies;
+
+    /// <summary>The last object that has had two copies.</summary>
+    public object? Shared { get; private set; }
+
+    public int Count => _copies?.Count ?? 0;
+
+    /// <summary>Whether the objects of a class can change, apart from the objects that they refer to.</summary>
+    /// <param name="type">The class.</param>
+    /// <param name="fields">Its stored fields.</param>
+    public static bool CanChange(Type type, FieldInfo[] fields) =>
+        !type.IsValueType && (Array.Exists(fields, field => !field.IsInitOnly) || IsMutableCollection(type));
+
+    /// <summary>Notes a mutable object, and returns <see cref="Split"/> if it has had another copy.</summary>
+    /// <param name="value">The object.</param>
+    /// <param name="copy">What has come back in its place.</param>
+    /// <param name="declared">The type of that place, if it is known. A collection that only read-only interfaces refer to counts as immutable.</param>
+    public Difference? Add(object value, object copy, Type? declared)
+    {
+        if (wanted is not null)
+            return value == wanted ? Split : null;
+        if (value is Array { Length: 0 })
+            return null;
+        var isWritable = declared is not { IsInterface: true }
+            || !ReadOnlyViews.Contains(declared.IsGenericType ? declared.GetGenericTypeDefinition() : declared);
+        _copies ??= new(ReferenceEqualityComparer.Instance);
+        if (_copies.TryAdd(value, (copy, isWritable)))
+            return null;
+        var first = _copies[value];
+        if (first.Copy == copy || !(first.IsWritable || isWritable))
+            return null;
+        Shared = value;
+        return Split;
+    }
+
+    /// <summary>Forgets the latest objects, which were paired with the wrong copies.</summary>
+    public void KeepFirst(int count)
+    {
+        while (Count > count)
+            _copies!.RemoveAt(Count - 1);
+    }
+
+    // The collections of .NET that can change all have a public method that empties them.
+    private static bool IsMutableCollection(Type type) => type.IsArray
+        || (type.IsAssignableTo(typeof(IEnumerable))
+            && type.GetMethods().Any(method => method is { Name: "Clear", IsStatic: false } && method.ReturnType == typeof(void)));
+}
