@@ -49,7 +49,7 @@ internal static partial class CommandReplies
     public static RoomException? FinalRefusalOf(Exception failure) => failure switch
     {
         RoomException { Error: RoomError.TooLarge } large => AsRefusal(large, "The room is full, or its reply is too large.", InvalidInput.TooLarge),
-        RoomException { ExceptionType: RunPosition.DivergedType } diverged =>
+        RoomException { ExceptionType: RoomReply.DivergedType } diverged =>
             AsRefusal(diverged, "A part of the command has taken effect, and the server cannot complete it.", "outcome-unknown"),
         _ => null,
     };

@@ -41,14 +41,13 @@ public interface IRoomRef
     /// <remarks>
     /// While the room is moving or its worker has failed, the call waits, for at most <see cref="RoomOptions.CallTimeout"/>.
     /// <para>
-    /// When a room awaits this call, it gets a key from the outer call, its target and its arguments. Avoid arguments whose order varies, such as
-    /// a <c>HashSet</c>. Two equal calls in one run are separate calls, unless the first has failed. If a retry makes a different call in the
-    /// place of one that has changed the target, it fails with <see cref="RoomException.MayHaveHappened"/>.
+    /// When a room makes this call, it first stores it for a retry of the outer call, unless it is a query. That retry gets the same reply. If it
+    /// does not repeat the call with the same target and arguments, it fails with <see cref="RoomException.MayHaveHappened"/>. Avoid arguments
+    /// whose order varies, such as a <c>HashSet</c>. Two equal calls in one run are separate calls, unless the first has failed.
     /// </para>
     /// <para>
-    /// Inside <c>CallOnceAsync</c>, all calls are remembered for <c>KeyLifetime</c>. Otherwise only those that save are: for <c>KeyLifetime</c>
-    /// inside <c>Send</c>, for a day inside an alarm, and until the deadline inside <c>CallAsync</c>. If a failed run has only read, its retry
-    /// reads again.
+    /// A new call of a retry waits at least five seconds for parallel code to repeat the stored ones. If a failed run has changed no room, its
+    /// retry begins afresh. A retry always reads the history anew.
     /// </para>
     /// </remarks>
     /// <param name="call">The call. It is serialized before this method returns.</param>

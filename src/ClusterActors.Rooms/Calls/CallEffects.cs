@@ -4,10 +4,10 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.Calls;
 
 /// <summary>Accounts for what a call may have changed, on behalf of the turn and the command that have made it.</summary>
-/// <param name="Outer">The calls of that turn.</param>
+/// <param name="Outer">Its entry in the journal of that turn.</param>
 /// <param name="Command">The calls of that command or HTTP request.</param>
 /// <param name="IsQuery">Whether the call can have no effect.</param>
-internal readonly record struct CallEffects(INestedCalls? Outer, CommandScope? Command, bool IsQuery)
+internal readonly record struct CallEffects(INestedCall? Outer, CommandScope? Command, bool IsQuery)
 {
     /// <summary>Whether it may have had effects apart from its own room: through its calls to other rooms, or in a run before it started anew.</summary>
     public bool AreNested { get; private init; }
@@ -22,17 +22,15 @@ internal readonly record struct CallEffects(INestedCalls? Outer, CommandScope? C
     /// <summary>Notes that the call starts anew. Its earlier run may have called other rooms before its worker crashed.</summary>
     public CallEffects AfterRestart() => this with { AreNested = !IsQuery, MayHaveHappened = !IsQuery };
 
-    /// <summary>Tells the turn and the command if the call has ended without any effect.</summary>
+    /// <summary>Tells the turn how the call has ended, and the command if it has had no effect.</summary>
     /// <param name="reply">Its final reply, if it has one.</param>
     /// <param name="mayHaveRun">Whether an attempt without a reply may have run.</param>
     public void Report(RoomReply? reply, bool mayHaveRun)
     {
-        if (reply is { HasOnlyRead: true })
-            Outer?.NoteRead();
         var mayHaveSaved = mayHaveRun || reply is { Status: RoomStatus.Done, IsRecorded: true, HasOnlyRead: false };
-        if ((mayHaveSaved && !IsQuery) || MayHaveHappened)
-            return;
-        Outer?.NoteNoEffect();
-        Command?.NoteNoEffect();
+        var mayHaveEffects = (mayHaveSaved && !IsQuery) || MayHaveHappened;
+        Outer?.End(reply, mayHaveEffects);
+        if (!mayHaveEffects)
+            Command?.NoteNoEffect();
     }
 }

@@ -1,3 +1,4 @@
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Time;
@@ -16,8 +17,8 @@ internal readonly record struct OutgoingCall(RoomKey Room, RequestBody Body, lon
     /// <summary>Whether it is an <see cref="IRoomQuery{TReply}"/>.</summary>
     public bool IsQuery { get; init; }
 
-    /// <summary>The calls of the turn that makes this one.</summary>
-    public INestedCalls? Outer { get; init; }
+    /// <summary>Its entry in the journal of the turn that makes it.</summary>
+    public INestedCall? Outer { get; init; }
 
     /// <summary>The calls of the command or the HTTP request that makes this one.</summary>
     public CommandScope? Command { get; init; }
@@ -76,6 +77,16 @@ internal abstract class PendingCall : IRoomReplyTarget
     protected RoomCaller Owner { get; }
 
     private CallFailures Failures => new(Room, _body, _effects);
+
+    /// <summary>Reads the result of a call that has completed.</summary>
+    public static TReply ResultOf<TReply>(RoomJson json, RoomReply reply)
+    {
+        if (reply.Shared is { } shared && shared.Type == typeof(TReply))
+            return (TReply)shared.Value!;
+        if (typeof(TReply) == typeof(RoomReply))
+            return (TReply)(object)reply;
+        return typeof(TReply) == typeof(NoReply) ? default! : (TReply)json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
+    }
 
     public void Begin(RoomCallId id, in OutgoingCall call, CancellationToken cancellation)
     {
@@ -300,12 +311,7 @@ internal sealed class PendingCall<TReply>(RoomCaller caller, in OutgoingCall cal
 
     protected override void SetResult(RoomReply reply)
     {
-        if (reply.Shared is { } shared && shared.Type == typeof(TReply))
-            _reply = (TReply)shared.Value!;
-        else if (typeof(TReply) == typeof(RoomReply))
-            _reply = (TReply)(object)reply;
-        else if (typeof(TReply) != typeof(NoReply))
-            _reply = (TReply)Owner.Json.Dialects.Read(reply.Json, typeof(TReply)).Value!;
+        _reply = ResultOf<TReply>(Owner.Json, reply);
         Continue();
     }
 

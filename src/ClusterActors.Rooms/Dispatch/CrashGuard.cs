@@ -36,7 +36,7 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
     public bool MayFire(string name)
     {
         var alarms = _loaded.Record.Alarms;
-        if (alarms[name].SafeUntil != 0 && room.Context.Node.Now > alarms[name].SafeUntil)
+        if (alarms[name].WouldRepeat(room.Context.Node.Now))
         {
             SetAside(name, Alarm.SetAside with { SafeUntil = alarms[name].SafeUntil }, Alarm.RepeatProblem);
             return false;
@@ -51,7 +51,7 @@ internal sealed class CrashGuard(RoomDispatcher room, RoomMailbox mailbox)
         }
         else if (verdict == Verdict.GiveUp)
         {
-            SetAside(name, Alarm.SetAside with { Id = alarms[name].Id }, UnfinishedTurn.Problem);
+            SetAside(name, Alarm.SetAside with { Id = alarms[name].Id, SafeUntil = alarms[name].SafeUntil }, UnfinishedTurn.Problem);
         }
 
         return verdict == Verdict.Run;

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>What a room reports and remembers of a call that it has refused, or that has thrown. Called in the room's actor.</summary>
 /// <remarks>
-/// Such a call has saved nothing here, but it may have called other rooms, in this run or in an earlier one. A crash leaves no trace of a run.
+/// Such a call has saved nothing here, but it may have called other rooms, in this run or in an earlier one. A run of version 0.17 leaves no journal.
 /// So the room can prove nothing about a call that was sent again. Even a handler that returns no task can have blocked on a call.
 /// </remarks>
 internal static class FailedCalls
@@ -48,9 +48,8 @@ internal static class FailedCalls
             return (reply, true);
         }
 
-        var hasRound = KeepNextRound(context, room, key, beginsAfresh: !reply.MayHaveEffects && request.Nested is { HaveOnlyRead: true });
         if (key.Origin != KeyOrigin.Given || !reply.MayHaveEffects || StatusOfMark(context, room, request) != KeyStatus.New)
-            return (reply, hasRound);
+            return (reply, false);
         room.Keys.Table.Add(new UsedKey(MarkOf(key), expires, isRefusal: false, []));
         return (reply, true);
     }
@@ -73,21 +72,6 @@ internal static class FailedCalls
             return null;
         var reply = RoomReply.Of(request, RoomStatus.Failed, "This attempt has failed before. The log of the target's instance has the error.");
         return reply with { MayHaveEffects = CanAwait(room, request) };
-    }
-
-    /// <summary>Stores the round for the next run of a key whose call was refused or has failed. See <see cref="ReadRounds"/>.</summary>
-    /// <returns>Whether the record has changed.</returns>
-    private static bool KeepNextRound(RoomContext context, LoadedRoom room, CallKey key, bool beginsAfresh)
-    {
-        var now = context.Node.Now;
-        var stored = room.HasKeys ? room.Keys.Table.Get(ReadRounds.KeyOfRound(key).Id, now) : null;
-
-        // A round that goes on is stored again, so that it lasts as long as the reads of this run.
-        if ((beginsAfresh ? BitConverter.GetBytes(Random.Shared.NextInt64()) : stored?.Content) is not { } round)
-            return false;
-        var expires = Math.Max(now + (long)context.Options.KeyLifetime.TotalMilliseconds, stored?.Expires + 1 ?? 0);
-        room.Keys.Table.Add(new UsedKey(ReadRounds.KeyOfRound(key), expires, isRefusal: false, round));
-        return true;
     }
 
     private static bool CanAwait(LoadedRoom room, RoomRequest request) => request.Body is HandlerRequest call && room.Type.MethodsByName[call.Name].CanAwait;

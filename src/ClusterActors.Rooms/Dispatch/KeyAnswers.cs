@@ -31,12 +31,11 @@ internal static class KeyAnswers
         foreach (var id in envelope.Released)
             table.Release(id, EndOfAttempts(room.Context, request));
         var status = table.Find(key, now, out var first);
-        if (first is null && key.Origin == KeyOrigin.Inherited && (first = table.Get(ReadRounds.KeyOfRead(key, envelope.Round).Id, now)) is not null)
+        if (first is null && key.Origin == KeyOrigin.Inherited && (first = table.Get(key.InRound(envelope.Round).Id, now)) is not null)
             status = KeyStatus.Repeated;
-        request.OwnRound = ReadRounds.Of(table, key, now);
         if (status == KeyStatus.Repeated)
             room.Outbox.Hold(new HeldReply(request, first!.ReplyTo(request.Id)));
-        else if (status is KeyStatus.New or KeyStatus.Full && envelope.Position is { } position && table.Get(position.Id, now) is not null)
+        else if (status is KeyStatus.New or KeyStatus.Full && envelope.Position is { } position && table.Get(position, now) is not null)
             room.Outbox.Answer(request, FailureOfDiverged(request), changesRecord: false);
         else if (status == KeyStatus.New || RefusalOf(room, request, key, status) is not { } refusal)
             return false;
@@ -60,35 +59,45 @@ internal static class KeyAnswers
         var key = request.Body is OneWayRequest ? null : request.Body.Envelope?.Key;
         if (key is { Origin: KeyOrigin.Inherited } && !changesRecord && turn.Publications is null && request.Nested is not { MayHaveEffects: true })
         {
-            key = ReadRounds.KeyOfRead(key, request.Body.Envelope!.Round);
+            key = key.InRound(request.Body.Envelope!.Round);
             turn.NoteOnlyRead();
         }
 
         // A plain nested call that only reads is not worth a write, and may as well run again. Under an alarm, one that has changed another room
         // is stored too, because that room would otherwise keep its key for a day.
-        var releasesKeys = request is { Body.Envelope.Position.IsOfAlarm: true, Nested.MayHaveEffects: true };
+        var releasesKeys = request is { Body.Envelope.IsOfAlarm: true, Nested.MayHaveEffects: true };
         var isUsed = key is not null && (changesRecord || key.IsRequired || releasesKeys) && TryAdd(context, room, request, key, turn.Reply!);
         if (isUsed || request.Body is OneWayRequest)
             request.Nested?.Settle();
         return changesRecord || isUsed;
     }
 
+    /// <summary>Stores the key of a deletion that another room awaits, for the same write as the deletion.</summary>
+    public static void UseForDeletion(RoomDispatcher room, RoomRequest request)
+    {
+        if (request.Body.Envelope?.Key is { } key)
+            TryAdd(room.Context, room.Loaded, request, key, RoomReply.Of(request, RoomStatus.Done));
+    }
+
+    /// <summary>Returns when the key of a request expires if it is stored now.</summary>
+    public static long ExpiryOf(RoomContext context, RoomRequest request, CallKey key) => key.Origin == KeyOrigin.Attempts
+        ? EndOfAttempts(context, request)
+        : context.Node.Now + (request.Body.Envelope is { IsOfAlarm: true } ? Alarm.KeyLifetime : (long)context.Options.KeyLifetime.TotalMilliseconds);
+
     private static bool TryAdd(RoomContext context, LoadedRoom room, RoomRequest request, CallKey key, RoomReply reply)
     {
         var now = context.Node.Now;
         if (!key.IsRequired && room.Keys.Table.Find(key, now, out _) == KeyStatus.Full)
             return false;
-        var position = request.Body.Envelope!.Position;
-        var expires = key.Origin == KeyOrigin.Attempts ? EndOfAttempts(context, request)
-            : now + (position is { IsOfAlarm: true } ? Alarm.KeyLifetime : (long)context.Options.KeyLifetime.TotalMilliseconds);
+        var expires = ExpiryOf(context, request, key);
         room.Keys.Table.Add(UsedKey.Of(key, reply, expires));
-        if (position is not null && !reply.HasOnlyRead)
-            room.Keys.Table.Add(new UsedKey(position.KeyBeside(key), expires, isRefusal: false, []));
+        if (request.Body.Envelope!.Position is { } position && !reply.HasOnlyRead)
+            room.Keys.Table.Add(new UsedKey(new CallKey(key.Origin, position, key.Fingerprint, key.Session), expires, isRefusal: false, []));
         return true;
     }
 
     private static RoomReply FailureOfDiverged(RoomRequest request) =>
-        RoomReply.Of(request, RoomStatus.Failed, Diverged) with { ErrorType = RunPosition.DivergedType, MayHaveEffects = true };
+        RoomReply.Of(request, RoomStatus.Failed, Diverged) with { ErrorType = RoomReply.DivergedType, MayHaveEffects = true };
 
     /// <summary>Returns when no attempt can arrive any more of a call that has begun by now.</summary>
     private static long EndOfAttempts(RoomContext context, RoomRequest request) =>

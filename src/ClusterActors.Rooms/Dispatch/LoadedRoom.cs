@@ -397,10 +397,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         return true;
     }
 
-    private Alarm NextAttemptOf(RoomTurn failed) => _record.Alarms[failed.Name].AfterFailure(
-        _context.Node.Now,
-        mayHaveEffects: failed.Nested is { MayHaveEffects: true },
-        hasDiverged: failed.Failure is RoomException { ExceptionType: RunPosition.DivergedType });
+    private Alarm NextAttemptOf(RoomTurn failed) =>
+        _record.Alarms[failed.Name].AfterFailure(_context.Node.Now, hasDiverged: failed.Failure is RoomException { ExceptionType: RoomReply.DivergedType });
 
     private bool ApplyHistoryAndJobs(RoomTurn turn)
     {

@@ -41,7 +41,7 @@ internal static class RequestAnswers
         SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
         UnsubscribeRequest unsubscribe => TryAnswerUnsubscribed(room, request, unsubscribe.Subscription),
         JobGivenUpRequest givenUp => JobAnswers.TryRefuseUnlessGivenUp(room, request, givenUp.Run),
-        UserDeleteRequest delete => delete.Sender is { } attempt && JobAnswers.TryRefuse(room, request, attempt),
+        UserDeleteRequest delete => TryAnswerDeletion(room, request, delete.Sender),
         CheckReaderRequest => false,
         _ => AnswerFromRecord(room, request),
     };
@@ -74,6 +74,9 @@ internal static class RequestAnswers
             KeyAliases.Resolve(request, room.Loaded.Keys.Table, room.Context.Node.Now);
         return KeyAnswers.TryAnswer(room, request);
     }
+
+    private static bool TryAnswerDeletion(RoomDispatcher room, RoomRequest request, JobAttempt? sender) =>
+        (sender is { } attempt && JobAnswers.TryRefuse(room, request, attempt)) || TryAnswerByKey(room, request);
 
     // Like a denial by access rules, it stores nothing, and the object does not start.
     private static bool TryRefuseIfMissing(RoomDispatcher room, RoomRequest request)
@@ -110,7 +113,7 @@ internal static class RequestAnswers
                 room.Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);
                 break;
             case DeleteRequest delete:
-                if (delete.Sender is not { } attempt || !JobAnswers.TryRefuse(room, request, attempt))
+                if (!TryAnswerDeletion(room, request, delete.Sender))
                     room.Delete(request, isForced: false);
                 break;
             case ForcedDeleteRequest:
@@ -158,12 +161,20 @@ internal static class RequestAnswers
         var reply = hasReceived switch
         {
             true => RoomReply.Of(request, RoomStatus.Done),
-            false => FailedCalls.ReplyToCopy(room.Loaded, request, position),
+            false => FailedCalls.ReplyToCopy(room.Loaded, request, position) ?? ReplyIfTooLate(room, request, position),
             null => RoomReply.Of(request, RoomStatus.Failed, "The attempt is too old to tell whether it is a repetition."),
         };
         if (reply is not null)
             room.Outbox.Answer(request, reply, changesRecord: false);
         return reply is not null;
+    }
+
+    private static RoomReply? ReplyIfTooLate(RoomDispatcher room, RoomRequest request, CallPosition position)
+    {
+        if (room.Loaded.Relations.SafeUntil(position) is var time && (time == 0 || room.Context.Node.Now <= time))
+            return null;
+        var reply = RoomReply.Of(request, RoomStatus.Failed, "An earlier run has called other rooms, and the call has not completed within a day.");
+        return reply with { ErrorType = RoomReply.DivergedType, MayHaveEffects = true };
     }
 
     private static bool TryAnswerSubscribed(RoomDispatcher room, RoomRequest request, Subscription subscription)

@@ -3,6 +3,7 @@ using ClusterActors.Rooms.Alarms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -55,7 +56,7 @@ internal sealed class RoomDispatcher : IDisposable
         _actor = live.Actor;
         _committer = new RoomCommitter(features, loaded);
         Outbox = new RoomOutbox(Context, loaded, _committer, mailbox.Recent);
-        _turns = new TurnRunner(Context, loaded, live, mailbox, Outbox);
+        _turns = new TurnRunner(Context, loaded, live, mailbox, Outbox, features.ReleasedKeys);
         _cycles = new CycleCheck(Context.Clock);
         _due = new DueTimer(Context.Node, live);
         if (Context.Node.Gate.IsOpen)
@@ -117,6 +118,9 @@ internal sealed class RoomDispatcher : IDisposable
             case RoomTurn turn when turn == _turns.Current:
                 EndTurn(turn, isAbandoned: false);
                 break;
+            case NestedCalls calls when calls == _turns.Current?.Nested:
+                _turns.SaveJournal(_turns.Current);
+                break;
             case RoomBatch batch when batch == Outbox.Writing:
                 EndWrite();
                 break;
@@ -156,6 +160,7 @@ internal sealed class RoomDispatcher : IDisposable
     public void Delete(RoomRequest request, bool isForced)
     {
         _turns.AbandonForDeletion();
+        KeyAnswers.UseForDeletion(this, request);
         Loaded.Delete(isForced);
         WatchNextDue(force: false);
         Outbox.Answer(request, RoomReply.Of(request, RoomStatus.Done), changesRecord: true);

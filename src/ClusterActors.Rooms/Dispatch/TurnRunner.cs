@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Telemetry;
@@ -12,7 +13,7 @@ namespace ClusterActors.Rooms.Dispatch;
 /// <summary>Runs one turn of a room at a time, cancels it at its deadline, and applies or drops its changes (R5).</summary>
 /// <remarks>It belongs to one <see cref="Lifecycle.RoomActor"/>.</remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The source has no timer, and abandoned code may still use its token.")]
-internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom live, RoomMailbox mailbox, RoomOutbox outbox)
+internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom live, RoomMailbox mailbox, RoomOutbox outbox, ReleasedKeys released)
 {
     private const string WasLate = "The room was still running the call at its deadline.";
 
@@ -35,7 +36,17 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
     public void Start(RoomTurn turn)
     {
         Current = turn;
+        RunJournals.Begin(context, room, turn, released);
         turn.Start(live.Actor, _cancel.Token);
+    }
+
+    /// <summary>Stores the calls to other rooms that the turn has recorded, so that they can leave.</summary>
+    public void SaveJournal(RoomTurn turn)
+    {
+        if (IsDiscarded)
+            turn.Nested?.Close(isAbandoned: true);
+        else
+            RunJournals.Save(context, room, outbox, turn);
     }
 
     /// <summary>Cancels the turn if its deadline has passed.</summary>
@@ -56,6 +67,10 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
     {
         var wasLate = IsLate;
         Release();
+        if (turn.Nested is not null)
+            SaveJournal(turn);
+        if (!IsDiscarded && (isAbandoned || turn.Failure is not null))
+            RunJournals.Fail(context, room, outbox, turn, isAbandoned);
         if (isAbandoned)
             room.Abandon(turn);
         if (IsDiscarded)
@@ -77,7 +92,7 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
         if (failure is not null)
             EndFailed(turn, failure, wasLate);
         else if (turn.Kind != TurnKind.View)
-            outbox.Add(turn, changesRecord: KeyAnswers.Use(context, room, turn, room.Apply(turn)) && _visits?.TryPostponeWrite() != true);
+            EndCompleted(turn);
         if (failure is null && turn is { Kind: TurnKind.Alarm, Nested: { } calls })
             _ = calls.ReleaseAfterAsync(outbox.Durable);
     }
@@ -110,6 +125,13 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
             _cancel = new CancellationTokenSource();
     }
 
+    private void EndCompleted(RoomTurn turn)
+    {
+        var changesRecord = KeyAnswers.Use(context, room, turn, room.Apply(turn));
+        RunJournals.Complete(context, room, turn, changesRecord);
+        outbox.Add(turn, changesRecord && _visits?.TryPostponeWrite() != true);
+    }
+
     private void EndFailed(RoomTurn turn, Exception failure, bool wasLate)
     {
         // The cancellation has been reported already.
@@ -123,7 +145,7 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
             RefusedException invalid => (invalid.Status, null, failure.Message),
             OutOfMemoryException => (RoomStatus.Overloaded, RoomReply.MemoryType, OutOfMemory.Problem),
             RoomException refusal when refusal == turn.Refusal => (RoomStatus.Failed, RoomReply.RefusalType + refusal.Code, failure.Message),
-            RoomException { ExceptionType: RunPosition.DivergedType } => (RoomStatus.Failed, RunPosition.DivergedType, failure.Message),
+            RoomException { ExceptionType: RoomReply.DivergedType } => (RoomStatus.Failed, RoomReply.DivergedType, failure.Message),
             _ => (RoomStatus.Failed, failure.GetType().FullName, $"The room threw {failure.GetType().Name}: {failure.Message}"),
         };
         if (turn.Kind == TurnKind.Start)

@@ -6,6 +6,7 @@ using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Memory;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Watching;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -56,6 +57,9 @@ internal sealed class RoomFeatures : IDisposable
 
     /// <exception cref="RoomException">The class is not registered.</exception>
     public RoomRef Get(Type room, string id) => new(this, Context.Types.Of(room), id);
+
+    /// <summary>Returns the calls of the turn that the calling code belongs to, if that has a journal.</summary>
+    public NestedCalls? CallsOfTurn() => RoomTurn.Current is { IsOver: false } turn ? turn.BeginNestedCall(ReleasedKeys) : null;
 
     /// <summary>Counts a room for <see cref="IsBusy"/>.</summary>
     public void CountBusy(int change) => Interlocked.Add(ref _busy, change);

@@ -95,7 +95,9 @@ internal sealed class RoomRef : IRoomRef
     public Task DeleteAsync(CancellationToken cancellation = default) =>
         Send<NoReply>(_type.HasRules && Caller.Kind == CallerKind.User ? new UserDeleteRequest(Attempt) : new DeleteRequest(Attempt), cancellation);
 
-    public Task<bool> ExistsAsync(CancellationToken cancellation = default) => StoreReads.ExistsAsync(Context, Key, cancellation);
+    public Task<bool> ExistsAsync(CancellationToken cancellation = default) => _features.CallsOfTurn() is { } calls
+        ? calls.LookUpAsync<bool>(Key, () => StoreReads.ExistsAsync(Context, Key, cancellation), BitConverter.GetBytes, bytes => bytes is [1])
+        : StoreReads.ExistsAsync(Context, Key, cancellation);
 
     /// <summary>Like <see cref="ExistsAsync"/>, as a part of a watch's start. A client can order any number of those at once.</summary>
     public async Task<bool> ExistsForWatchAsync(CancellationToken cancellation)
@@ -241,13 +243,9 @@ internal sealed class RoomRef : IRoomRef
 
     private Task<TReply> SendNested<TReply>(RoomTurn turn, OutgoingCall call, CancellationToken cancellation)
     {
-        return turn.BeginNestedCall(_features.ReleasedKeys) is { } nested
-            ? nested.Start(Key, call.Body, body => Start(call with { Body = body, Outer = nested }), call.IsQuery)
-            : Start(call);
-
-        Task<TReply> Start(OutgoingCall ready) => turn.EarlierSaves.IsCompletedSuccessfully
-            ? Context.Caller.Start<TReply>(ready, cancellation)
-            : SendAfterAsync<TReply>(turn, ready, cancellation);
+        if (call.Body is not CheckReaderRequest && turn.BeginNestedCall(_features.ReleasedKeys) is { } nested)
+            return nested.Start<TReply>(call, cancellation);
+        return turn.EarlierSaves.IsCompletedSuccessfully ? Context.Caller.Start<TReply>(call, cancellation) : SendAfterAsync<TReply>(turn, call, cancellation);
     }
 
     /// <summary>Waits for the saves of the calling room's earlier calls, so that no other room sees a state that is then lost (R7).</summary>

@@ -86,13 +86,13 @@ internal sealed class RoomRuntime : IRooms, IDisposable
     public Task<RoomPage<TState>> ListAsync<TRoom, TState>(string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
         where TRoom : Room<TState>
         where TState : notnull => RoomListing.Checked(Types.Of(typeof(TRoom)), prefix, after, limit)
-            .ReadStatesAsync<TState>(Context, reportsUnreadable: false, cancellation);
+            .ReadStatesAsync<TState>(Context, Features.CallsOfTurn(), reportsUnreadable: false, cancellation);
 
     public Task<RoomPage<TState>> ListWithUnreadableAsync<TRoom, TState>(
         string prefix = "", string? after = null, int limit = 100, CancellationToken cancellation = default)
         where TRoom : Room<TState>
         where TState : notnull => RoomListing.Checked(Types.Of(typeof(TRoom)), prefix, after, limit)
-            .ReadStatesAsync<TState>(Context, reportsUnreadable: true, cancellation);
+            .ReadStatesAsync<TState>(Context, Features.CallsOfTurn(), reportsUnreadable: true, cancellation);
 
     /// <summary>Connects the rooms to their node. Call it once, before any actor of a room starts.</summary>
     public void Attach(RoomNode node, ActorSystem system, Meter meter)

@@ -45,7 +45,7 @@ internal sealed class KeyTable
     /// <summary>How many keys that the application has given a room can have.</summary>
     public const int MaxKeys = 250_000;
 
-    /// <summary>The limit for those keys with their replies. The keys of nested calls have the same limit of their own.</summary>
+    /// <summary>The limit for those keys with their replies. The keys and journals of nested calls have the same limit of their own.</summary>
     public const int MaxBytes = 64 * 1024 * 1024;
 
     public const int MaxSegmentBytes = 256 * 1024;
@@ -62,7 +62,6 @@ internal sealed class KeyTable
     private readonly List<SegmentName> _lost = [];
     private StoredKeys? _stored;
     private long _sweptAt;
-    private long _lastExpiry;
     private int _given;
     private int _required;
     private long _givenBytes;
@@ -72,6 +71,8 @@ internal sealed class KeyTable
 
     /// <summary>The size of the keys that are in no segment.</summary>
     public int RecentBytes => _recent.LiveBytes;
+
+    public bool IsFullForNested => _nestedBytes >= MaxBytes;
 
     /// <summary>Until when <see cref="KeyStatus.Lost"/> applies.</summary>
     public long LostUntil { get; private set; }
@@ -124,7 +125,7 @@ internal sealed class KeyTable
 
         // Its reply may be larger than the one that it replaces, so only the number of keys has this exception.
         var replacesOne = session is not null && session.Keys.Min!.Key.Session!.Number < key.Session!.Oldest;
-        var isFull = key.Origin == KeyOrigin.Given ? (_given >= MaxKeys && !replacesOne) || _givenBytes >= MaxBytes : _nestedBytes >= MaxBytes;
+        var isFull = key.Origin == KeyOrigin.Given ? (_given >= MaxKeys && !replacesOne) || _givenBytes >= MaxBytes : IsFullForNested;
         return isFull ? KeyStatus.Full : KeyStatus.New;
     }
 
@@ -137,6 +138,13 @@ internal sealed class KeyTable
         Insert(used, _recent);
         if (KeyAliases.EntryFor(used) is { } alias)
             Add(alias);
+    }
+
+    /// <summary>Forgets a key. If a segment has it, the room's next actor may keep it for its whole lifetime.</summary>
+    public void Remove(UInt128 place)
+    {
+        if (_byPlace.TryGetValue(place, out var used))
+            Forget(used);
     }
 
     /// <summary>Lets the key of a nested call expire early, because its outer call will not run again.</summary>
@@ -200,7 +208,7 @@ internal sealed class KeyTable
         _recent.Keys.RemoveAll(used => used.Home != _recent);
         return _stored = Count == 0 && _lost.Count == 0 ? null : new StoredKeys(
             Required: _required > 0 || _lost.Count > 0,
-            Lifetime: Math.Max(Math.Max(_lastExpiry, LostUntil) - now, 0),
+            Lifetime: Math.Max(Math.Max(LastExpiry(), LostUntil) - now, 0),
             UsedKey.WriteAll(_recent.Keys),
             _segments.Count + _lost.Count == 0 ? [] : [.. _segments.Select(segment => segment.Name), .. _lost]);
     }
@@ -215,6 +223,16 @@ internal sealed class KeyTable
         home.FirstExpiry = Math.Min(home.FirstExpiry, used.Expires);
     }
 
+    private long LastExpiry()
+    {
+        var last = 0L;
+        foreach (var used in _recent.Keys)
+            last = Math.Max(last, used.Expires);
+        foreach (var segment in _segments)
+            last = Math.Max(last, segment.Name.Expires);
+        return last;
+    }
+
     private void Insert(UsedKey used, KeySegment home)
     {
         if (_byPlace.TryGetValue(used.Place, out var other) && other.Expires >= used.Expires)
@@ -225,7 +243,6 @@ internal sealed class KeyTable
         if (other is not null)
             Forget(other);
         _byPlace.Add(used.Place, used);
-        _lastExpiry = Math.Max(_lastExpiry, used.Expires);
         Move(used, home);
         Account(used, +1);
         if (used.Key.Session is not { Id: var id })

@@ -1,102 +1,182 @@
-using System.Runtime.InteropServices;
-using ClusterActors.Rooms.Records;
+using Akka.Actor;
+using Akka.Event;
+using ClusterActors.Rooms.Calls;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Keys;
 
-/// <summary>
-/// The calls that one run of a request or an alarm makes to rooms. It gives each a key and a position (R9), and knows whether any may have taken
-/// effect. Thread-safe.
-/// </summary>
-internal sealed class NestedCalls : INestedCalls
+/// <summary>One run of a request or an alarm.</summary>
+/// <param name="Room">Its room.</param>
+/// <param name="Key">What identifies it through all of its runs.</param>
+/// <param name="IsOfAlarm">Whether its chain of calls has begun in an alarm.</param>
+/// <param name="IsOneWay">Whether it is a one-way call.</param>
+/// <param name="Started">The <see cref="Time.RoomClock.Timestamp"/> of its start.</param>
+/// <param name="Deadline">When it is cancelled, as in <see cref="Time.RoomClock.Now"/>.</param>
+/// <param name="EarlierSaves">Completes when the room's earlier turns are durable.</param>
+internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool IsOneWay, long Started, long Deadline, Task EarlierSaves)
 {
+    /// <summary>Whether the room has no space for a journal.</summary>
+    public bool IsFull { get; init; }
+}
+
+/// <summary>The calls that one run makes to rooms. It is also the message that has the room's actor store their <see cref="Journal"/>. Thread-safe.</summary>
+/// <remarks>
+/// A call takes the first of these ways that applies (R20):
+/// <list type="number">
+/// <item>It gets its recorded reply.</item>
+/// <item>A query is sent, and its reply is stored with the next change.</item>
+/// <item>A recorded change is sent again with its key, unless its target may have forgotten that.</item>
+/// <item>A new change is held until the run has repeated all recorded ones. It is then recorded, and leaves when that is durable.</item>
+/// </list>
+/// </remarks>
+internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNeeded, IDeadLetterSuppression
+{
+    /// <summary>One try of a call that is sent.</summary>
+    private sealed class Step(NestedCalls owner, UInt128 id, string call, JournalChange? earlier) : INestedCall
+    {
+        public UInt128 Id => id;
+
+        public string Call => call;
+
+        /// <summary>The change of an earlier try, which may have happened whatever becomes of this one.</summary>
+        public JournalChange? Earlier => earlier;
+
+        /// <summary>Completes when the call may leave. Its continuation runs inline, so that calls leave in their order.</summary>
+        public TaskCompletionSource MayLeave { get; } = new();
+
+        /// <summary>Why it must not leave.</summary>
+        public RoomException? Failure { get; set; }
+
+        public void End(RoomReply? reply, bool mayHaveEffects) => owner.End(this, reply, mayHaveEffects);
+    }
+
+    // A held call waits this many milliseconds, and twice as long as an earlier run has needed for its changes. The room is busy meanwhile.
+    private const long MinHoldTime = 5000;
+
+    private const string Remedy = "A retry must make the same calls. Keep the time, new ids and state that changes out of their arguments and targets, "
+        + "do not undo them, or use Send.";
+
     private readonly Lock _lock = new();
-    private readonly RoomKey _room;
-    private readonly CallKey _outer;
-    private readonly RunPosition _position;
-    private readonly ulong _round;
+    private readonly RoomContext _context;
+    private readonly Action<NestedCalls> _requestSave;
     private readonly ReleasedKeys _released;
-    private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), (int Earlier, Task Reply)> _last = [];
-    private readonly Dictionary<RoomKey, Dictionary<UInt128, int>> _numbers = [];
+    private readonly NestedKeys _keys;
     private readonly List<(RoomKey Target, UInt128 Id)> _lasting = [];
-    private readonly List<Task> _replies;
-    private int _mayHaveEffects;
-    private volatile bool _hasRead;
+    private readonly List<Step> _held = [];
+    private List<Step> _leaving = [];
+    private Journal _journal;
+    private Task _departures;
+    private bool _isClosed;
+    private volatile bool _mayHaveEffects;
     private volatile bool _isSettled;
 
-    /// <param name="request">The outer request.</param>
+    /// <param name="context">The worker's rooms.</param>
+    /// <param name="run">The run.</param>
+    /// <param name="earlier">What its earlier runs have left.</param>
     /// <param name="previous">The calls of the room's last turn that has made any.</param>
     /// <param name="released">The worker's keys that are no longer needed.</param>
-    public NestedCalls(RoomRequest request, NestedCalls? previous, ReleasedKeys released)
+    /// <param name="requestSave">Has the room's actor call <see cref="Save"/>. It must not block.</param>
+    public NestedCalls(
+        RoomContext context,
+        OuterRun run,
+        (StoredJournal Stored, Journal Journal) earlier,
+        NestedCalls? previous,
+        ReleasedKeys released,
+        Action<NestedCalls> requestSave)
     {
-        _room = request.Room;
+        _context = context;
         _released = released;
-        _replies = previous?.Unanswered() ?? [];
-        _outer = KeyHashes.Outer(request);
-
-        // The key of a nested outer call depends on its arguments, so a retry with other ones would not find the positions of an earlier run.
-        _position = request.Body.Envelope?.Position ?? new RunPosition(_outer.Id, IsOfAlarm: false);
-        _round = request.OwnRound ^ (request.Body.Envelope?.Round ?? 0);
-
-        // An earlier turn has not awaited a call. If these overtake it, they must not make its target refuse it.
-        if (_replies.Count > 0 && _outer.Session is { } session)
-            _outer = _outer with { Session = session with { Oldest = 0 } };
+        _requestSave = requestSave;
+        _keys = new NestedKeys(run.Room, run.Key, previous?.Unanswered() ?? []);
+        _departures = run.EarlierSaves;
+        Run = run;
+        (Stored, _journal) = earlier;
+        _mayHaveEffects = _journal.MayHaveEffects;
     }
 
-    /// <summary>Creates those of an alarm.</summary>
-    public NestedCalls(RoomKey room, string name, Alarm alarm, NestedCalls? previous, ReleasedKeys released)
+    public OuterRun Run { get; }
+
+    public StoredJournal Stored { get; }
+
+    public bool MayHaveEffects => _mayHaveEffects;
+
+    /// <summary>Makes a call or a deletion, which has an envelope.</summary>
+    public Task<TReply> Start<TReply>(OutgoingCall call, CancellationToken cancellation)
     {
-        _room = room;
-        _released = released;
-        _replies = previous?.Unanswered() ?? [];
-        _outer = KeyHashes.OfAlarm(name, alarm);
-        _position = new RunPosition(_outer.Id, IsOfAlarm: true);
-    }
-
-    public bool MayHaveEffects => Volatile.Read(ref _mayHaveEffects) > 0;
-
-    public bool HaveOnlyRead => _hasRead && !MayHaveEffects;
-
-    /// <summary>Makes a request.</summary>
-    /// <param name="target">Its room.</param>
-    /// <param name="body">The request, in its envelope.</param>
-    /// <param name="send">Sends the request. It must not block.</param>
-    /// <param name="isQuery">Whether it cannot change its room, so that it needs no position.</param>
-    public Task<TReply> Start<TReply>(RoomKey target, RequestBody body, Func<RequestBody, Task<TReply>> send, bool isQuery = false)
-    {
-        Interlocked.Increment(ref _mayHaveEffects);
-        if (body is not HandlerRequest { Envelope: { Key: null } envelope } call)
-            return send(body);
-        var alike = (target, envelope.Caller, Fingerprint: KeyHashes.FingerprintOf(call.Call));
-        var values = KeyHashes.ValuesOf(call.Call);
-        var sameValues = alike with { Fingerprint = values ?? alike.Fingerprint };
+        if (cancellation.IsCancellationRequested)
+            return Task.FromCanceled<TReply>(cancellation);
         lock (_lock)
+            return _keys.Start(call.Room, call.Body, (key, id) => Start<TReply>(call, key, id, cancellation));
+    }
+
+    /// <summary>Reads the store without a room. A retry gets the recorded result as for a query, unless that was too large.</summary>
+    /// <param name="subject">Identifies the read.</param>
+    /// <param name="read">Reads the store.</param>
+    /// <param name="write">Returns the stored form of a result.</param>
+    /// <param name="parse">Reads that form.</param>
+    public Task<T> LookUpAsync<T>(RoomKey subject, Func<Task<T>> read, Func<T, byte[]> write, Func<byte[], T> parse)
+    {
+        lock (_lock)
+            return _keys.Start(subject, body: null, (_, id) => RunAsync(id, _journal.ReplyTo(id)));
+
+        async Task<T> RunAsync(UInt128 id, RoomReply? recorded)
         {
-            var (earlier, earlierByValue) = (CountEarlier(alike), CountEarlier(sameValues));
-            var key = KeyHashes.Nested(_outer, _room, envelope.Caller, alike.Fingerprint, earlier);
-            if (values is not null || KeyHashes.MayVary(_outer))
-                key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, envelope.Caller, sameValues.Fingerprint, earlierByValue));
-            var isRequired = envelope.IsRequired || key.IsRequired;
-            envelope = envelope with { Position = isQuery ? null : PositionOf(target, key) };
-            var reply = send(body.In(envelope with { Key = key, IsRequired = isRequired, Released = _released.Take(target), Round = _round }));
-            _last[alike] = (earlier, reply);
-            _last[sameValues] = (earlierByValue, reply);
-            _replies.Add(reply);
-            if (key.Origin != KeyOrigin.Attempts)
-                _lasting.Add((target, key.Id));
-            if (key is { Origin: not KeyOrigin.Attempts, Alias: { } alias })
-                _lasting.Add((target, alias.Id));
-            if (key.Origin != KeyOrigin.Attempts && envelope.Position is { } position)
-                _lasting.Add((target, position.Id));
-            if (key.Origin == KeyOrigin.Inherited)
-                _lasting.Add((target, ReadRounds.KeyOfRead(key, _round).Id));
-            return reply;
+            // Nothing further must run under the lock.
+            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            if (recorded is not null)
+                return parse(recorded.Json);
+            var result = await read().ConfigureAwait(false);
+            var bytes = write(result);
+            lock (_lock)
+                _journal.EndLookup(id, bytes);
+            return result;
         }
     }
 
-    public void NoteNoEffect() => Interlocked.Decrement(ref _mayHaveEffects);
+    /// <summary>Throws if the run has left out a change of an earlier one, so that it must not save.</summary>
+    public void CheckRepeated()
+    {
+        lock (_lock)
+        {
+            if (_journal.Unrepeated is { } missing)
+                throw Diverged($"The retry has ended without {missing.Call}, which an earlier run has made. It saves nothing. {Remedy}");
+        }
+    }
 
-    public void NoteRead() => _hasRead = true;
+    /// <summary>Lets the recorded calls leave once their entries are durable. Called in the room's actor.</summary>
+    /// <param name="store">Adds entries to the room's next write, and returns when all that the room has changed is durable.</param>
+    public void Save(Func<List<JournalEntry>, Task> store)
+    {
+        lock (_lock)
+        {
+            if (_leaving.Count == 0)
+                return;
+            _departures = LeaveAsync(_departures, store(_journal.TakeUnsaved()), _leaving);
+            _leaving = [];
+        }
+    }
+
+    /// <summary>Ends the recording when the run has ended. The calls that have not been saved do not leave.</summary>
+    /// <param name="isAbandoned">Whether the run's code is still going, or its room is lost. Further changes then fail too.</param>
+    /// <returns>The journal.</returns>
+    public Journal Close(bool isAbandoned)
+    {
+        lock (_lock)
+        {
+            var journal = _journal;
+            if (isAbandoned)
+                _departures = Task.FromCanceled(new CancellationToken(canceled: true));
+            _held.ForEach(step => step.Failure = FailureOfHeld(step));
+            if (_held.Count + _leaving.Count > 0)
+                _ = LeaveAsync(Task.CompletedTask, Task.FromCanceled(new CancellationToken(canceled: true)), [.. _held, .. _leaving]);
+            _held.Clear();
+            _leaving.Clear();
+            (_isClosed, _journal) = (true, new Journal([]));
+            return journal;
+        }
+    }
 
     public void Settle() => _isSettled = true;
 
@@ -118,22 +198,186 @@ internal sealed class NestedCalls : INestedCalls
         Release();
     }
 
-    // Another try of a call has the key of the first, and so its position.
-    private RunPosition PositionOf(RoomKey target, CallKey key)
+    private static RoomException Diverged(string problem) =>
+        new(RoomError.Failed, problem) { MayHaveHappened = true, ExceptionType = RoomReply.DivergedType };
+
+    /// <summary>Lets calls leave in their order after a write, or fails them. The result is cancelled if any write so far has failed.</summary>
+    private static async Task LeaveAsync(Task earlier, Task durable, List<Step> steps)
     {
-        var numbers = CollectionsMarshal.GetValueRefOrAddDefault(_numbers, target, out _) ??= [];
-        var id = key.Alias?.Id ?? key.Id;
-        numbers.TryAdd(id, numbers.Count);
-        return KeyHashes.PositionIn(_position, _room, numbers[id]);
+        // It yields, because the room's code can continue inline.
+        var ready = Task.WhenAll(earlier, durable);
+        await ready.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        foreach (var step in steps)
+        {
+            if (step.Failure is { } failure)
+                step.MayLeave.TrySetException(failure);
+            else if (ready.IsCompletedSuccessfully)
+                step.MayLeave.TrySetResult();
+            else
+                step.MayLeave.TrySetCanceled();
+        }
+
+        await ready.ConfigureAwait(false);
     }
 
-    // The same call after a failure is another try, and gets the same key.
-    private int CountEarlier((RoomKey, Caller, ulong) alike) =>
-        _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
+    private Task<TReply> Start<TReply>(OutgoingCall call, CallKey key, UInt128 id, CancellationToken cancellation)
+    {
+        var earlier = _journal.ChangeOf(id);
+        var recorded = _journal.ReplyTo(id);
+        var step = new Step(this, id, $"the call {call.Body.Name} to {call.Room}", earlier);
+        if (recorded is null && earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null))
+            return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
+        _journal.Repeat(id);
+        if (!call.IsQuery && call.Body.Envelope is { Key: null } envelope)
+            call = call with { Body = call.Body.In(WithKey(envelope, call.Room, key, isSent: recorded is null)) };
+        Task<TReply> reply;
+        if (recorded is not null)
+            reply = Replay<TReply>(call, recorded, mayHaveHappened: earlier is not null);
+        else if (call.IsQuery || _isClosed)
+            reply = SendAsync<TReply>(call.IsQuery ? Run.EarlierSaves : _departures, step, call, cancellation);
+        else
+            reply = SendAsync<TReply>(Admit(step), step, call, cancellation);
+        if (_held.Count > 0 && _journal.Unrepeated is null)
+        {
+            _held.ForEach(Record);
+            _held.Clear();
+        }
+
+        return reply;
+    }
+
+    // Any other journal expires together with the keys of its calls.
+    private bool MayBeForgotten(JournalChange change, bool isGiven)
+    {
+        var lifetime = (long)_context.Options.KeyLifetime.TotalMilliseconds;
+        var attempt = Math.Min((long)_context.Options.CurrentCallTimeout.TotalMilliseconds, lifetime / 10);
+        return (Run.IsOneWay || (Run.IsOfAlarm && isGiven)) && _context.Node.Now + attempt >= change.SentAt + lifetime;
+    }
+
+    private Requests.Envelope WithKey(Requests.Envelope envelope, RoomKey target, CallKey key, bool isSent)
+    {
+        if (key.Origin != KeyOrigin.Attempts)
+            _lasting.Add((target, key.Id));
+        if (key is { Origin: not KeyOrigin.Attempts, Alias: { } alias })
+            _lasting.Add((target, alias.Id));
+        if (key.Origin == KeyOrigin.Inherited)
+            _lasting.Add((target, key.InRound(Stored.Round).Id));
+        return envelope with
+        {
+            Key = key,
+            IsRequired = envelope.IsRequired || key.IsRequired,
+            Released = isSent ? _released.Take(target) : [],
+            Round = key.IsRequired ? Stored.Round : 0,
+            IsOfAlarm = Run.IsOfAlarm,
+        };
+    }
+
+    private Task<TReply> Replay<TReply>(OutgoingCall call, RoomReply recorded, bool mayHaveHappened)
+    {
+        var failures = new CallFailures(call.Room, call.Body, new CallEffects(Outer: null, Command: null, call.IsQuery));
+        if (recorded.Status != RoomStatus.Done)
+            return Task.FromException<TReply>(failures.OfRefusal(recorded, mayHaveHappened));
+        try
+        {
+            return Task.FromResult(PendingCall.ResultOf<TReply>(_context.Caller.Json, recorded));
+        }
+        catch (Exception failure)
+        {
+            return Task.FromException<TReply>(failures.OfUnreadableResult(failure));
+        }
+    }
+
+    /// <summary>Records a change or holds it, and returns when it may leave.</summary>
+    private Task Admit(Step step)
+    {
+        if (step.Earlier is not null || _journal.Unrepeated is null)
+        {
+            Record(step);
+        }
+        else
+        {
+            _held.Add(step);
+            _ = ExpireAsync(step, Math.Clamp((Run.Deadline - _context.Clock.Now) * 3 / 4, 1, MinHoldTime + (2 * _journal.LongestDelay)));
+        }
+
+        return step.MayLeave.Task;
+    }
+
+    private void Record(Step step)
+    {
+        if (step.Earlier is null)
+            step.Failure = TryBegin(step);
+        _mayHaveEffects = _journal.MayHaveEffects;
+        _leaving.Add(step);
+        if (_leaving.Count == 1)
+            _requestSave(this);
+    }
+
+    private RoomException? TryBegin(Step step)
+    {
+        if (Run.IsFull)
+        {
+            return new RoomException(
+                RoomError.Overloaded,
+                $"The room {Run.Room} cannot make {step.Call}. It has {KeyTable.MaxBytes >> 20} MiB of keys and journals of nested calls, which is the limit. "
+                + "Try again when some have expired.");
+        }
+
+        var change = new JournalChange(step.Call, _context.Node.Now, (long)_context.Clock.Since(Run.Started).TotalMilliseconds);
+        return _journal.TryBegin(step.Id, change) ? null : new RoomException(
+            RoomError.TooLarge,
+            $"The room {Run.Room} cannot make {step.Call}. It would have to store more than {Journal.MaxBytes >> 20} MiB of calls and replies for a retry, "
+            + "which is the limit. Return smaller replies, or split the work into several calls.");
+    }
+
+    private RoomException FailureOfHeld(Step step) =>
+        Diverged($"The retry cannot make {step.Call}, because it has not repeated {_journal.Unrepeated!.Call}, which an earlier run has made. {Remedy}");
+
+    private async Task ExpireAsync(Step step, long milliseconds)
+    {
+        await _context.Clock.DelayAsync(TimeSpan.FromMilliseconds(milliseconds)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        lock (_lock)
+        {
+            if (!_held.Remove(step))
+                return;
+            step.Failure = FailureOfHeld(step);
+        }
+
+        step.MayLeave.TrySetException(step.Failure);
+    }
+
+    private async Task<TReply> SendAsync<TReply>(Task mayLeave, Step step, OutgoingCall call, CancellationToken cancellation)
+    {
+        try
+        {
+            await mayLeave.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (Exception)
+        {
+            End(step, reply: null, mayHaveEffects: false);
+            throw;
+        }
+
+        return await _context.Caller.Start<TReply>(call with { SentAt = _context.Clock.Now, Outer = step }, cancellation).ConfigureAwait(false);
+    }
+
+    private void End(Step step, RoomReply? reply, bool mayHaveEffects)
+    {
+        lock (_lock)
+        {
+            if (_isClosed || _held.Remove(step))
+                return;
+
+            // Any other failure may be over in a retry.
+            var outcome = reply is not null && (reply.Status == RoomStatus.Done || CallFailures.IsRefusal(reply)) ? reply : null;
+            _journal.End(new JournalEntry(step.Id, mayHaveEffects ? _journal.ChangeOf(step.Id) : step.Earlier, outcome));
+            _mayHaveEffects = _journal.MayHaveEffects;
+        }
+    }
 
     private List<Task> Unanswered()
     {
         lock (_lock)
-            return _replies.FindAll(reply => !reply.IsCompleted);
+            return _keys.Unanswered();
     }
 }

@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Requests;
 namespace ClusterActors.Rooms.OneWay;
 
 /// <summary>Knows whether another attempt of a one-way call would repeat what the nested calls of its failed attempts have done.</summary>
-/// <remarks>Their rooms remember those calls for <see cref="RoomOptions.KeyLifetime"/>.</remarks>
+/// <remarks>Their rooms remember those calls for <see cref="RoomOptions.KeyLifetime"/>. A target of version 0.17 has no journal that lasts longer.</remarks>
 internal static class NestedEffects
 {
     /// <summary>Returns whether a failed attempt may have changed other rooms.</summary>
@@ -22,13 +22,6 @@ internal static class NestedEffects
         var attempt = Math.Min((long)context.Options.CurrentCallTimeout.TotalMilliseconds, lifetime / 10);
         return call.EffectsSince != 0 && context.Node.Now + attempt >= call.EffectsSince + lifetime;
     }
-
-    /// <summary>Returns whether those rooms have forgotten the calls of an attempt that the end of an actor may have interrupted.</summary>
-    /// <param name="context">The worker's rooms.</param>
-    /// <param name="call">A call that the room's previous actor may have sent.</param>
-    /// <param name="endedAt">About when that actor has ended.</param>
-    public static bool MayRepeatAfterOutage(RoomContext context, OneWayCall call, long endedAt) =>
-        call.RetryAt == 0 && CanAwait(context, call) && WouldRepeat(context, call with { EffectsSince = endedAt });
 
     private static bool CanAwait(RoomContext context, OneWayCall call) =>
         !call.IsEnd && context.Types.Find(call.Type)?.MethodsByName.GetValueOrDefault(call.Call) is not { CanAwait: false };

@@ -35,9 +35,6 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
     // The calls that the room's previous actor may have sent.
     private readonly HashSet<OneWayCall> _inherited = [.. MayHaveBeenSent(room.Committed.Relations.Outgoing)];
 
-    // That actor had the alarm index wake it every few seconds for those calls.
-    private readonly long _inheritedAt = room.Committed.Indexed?.Due ?? 0;
-
     // The durable calls at the last search for calls that can start, and when to search again although those are the same.
     private ImmutableArray<OneWayCall> _searched = [];
     private HashSet<OneWayCall> _durable = [];
@@ -171,18 +168,10 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
 
     private Task<NoReply> SendAsync(OneWayCall call)
     {
-        var isInherited = _inherited.Remove(call);
-        if (isInherited && NestedEffects.MayRepeatAfterOutage(context, call, _inheritedAt))
-        {
-            var problem = $"The one-way call {call.Call} to {call.Target} has waited for longer than KeyLifetime, through an outage or a restore. "
-                + "If its handler had begun before that, its calls to other rooms take effect again.";
-            context.Monitor.Failed(room.Type, room.Key.Id, "keys", problem);
-        }
-
         var now = context.Clock.Now;
         var attempt = new OutgoingCall(call.Target, RequestOf(call), now, context.Caller.DeadlineAfter(now))
         {
-            IsResend = isInherited,
+            IsResend = _inherited.Remove(call),
             Trace = call.Trace,
         };
         return context.Caller.Start<NoReply>(attempt, _stop.Token);
@@ -197,8 +186,10 @@ internal sealed class RoomCourier(RoomContext context, ILoadedRoom room, IActorR
         var failed = call.AfterFailure(now, reason, counts);
         if (call.EffectsSince == 0 && NestedEffects.MayBeLeftBy(context, call, failure))
             failed = failed with { EffectsSince = began };
-        var isFatal = isRefused || failure is RoomException { ExceptionType: RunPosition.DivergedType }
-            || (failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside);
+        var hasDiverged = failure is RoomException { ExceptionType: RoomReply.DivergedType };
+        if (hasDiverged)
+            failed = failed with { EffectsSince = OneWayCall.LongAgo };
+        var isFatal = isRefused || hasDiverged || (failure is RoomException { ExceptionType: RoomReply.CrashType } && MaySetAside);
         if (!counts || (!isFatal && failed.Failures < context.Options.MaxSendAttempts))
         {
             var waiting = room.Relations.Outgoing.Count(each => each.Stream == call.Stream) - 1;

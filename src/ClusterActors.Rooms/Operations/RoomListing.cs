@@ -1,7 +1,11 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Keys;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Types;
 
 namespace ClusterActors.Rooms.Operations;
@@ -13,6 +17,11 @@ namespace ClusterActors.Rooms.Operations;
 /// <param name="Limit">The maximum number of rooms.</param>
 internal sealed record RoomListing(string Type, string Prefix, string? After, int Limit)
 {
+    /// <summary>A page in the journal of a turn. The names of its members, and of those of its rooms, are part of the stored format.</summary>
+    private sealed record RecordedPage(RecordedRoom[] Rooms, string? Next);
+
+    private sealed record RecordedRoom(string Id, byte[] Record, string? Problem);
+
     public const int MaxLimit = 1000;
 
     /// <summary>A page ends when its states have this size.</summary>
@@ -34,17 +43,15 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
     /// <summary>Reads the page, and waits for the node and the store as long as a call would.</summary>
     /// <param name="context">The worker's rooms.</param>
+    /// <param name="calls">Those of the turn that asks. Its retry gets the same page, also if it has deleted some of the rooms (R20).</param>
     /// <param name="reportsUnreadable">Whether a room that cannot be read is part of the page, instead of failing it.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    public async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomContext context, bool reportsUnreadable, CancellationToken cancellation)
+    public async Task<RoomPage<TState>> ReadStatesAsync<TState>(RoomContext context, NestedCalls? calls, bool reportsUnreadable, CancellationToken cancellation)
     {
         var type = context.Types.Find(Type)!;
-        var (rooms, next) = await StoreReads.RetryAsync(
-            context,
-            Type,
-            $"list the rooms of the type {Type}",
-            token => ReadAsync(context, room => !room.Record.IsEmpty || room.Problem is not null, token),
-            cancellation).ConfigureAwait(false);
+        var subject = new RoomKey(Type, FormattableString.Invariant($"{Prefix}\n{After}\n{Limit}"));
+        var page = calls?.LookUpAsync<(List<InspectedRoom> Rooms, string? Next)>(subject, ReadStoreAsync, Write, bytes => Parse(bytes, type));
+        var (rooms, next) = await (page ?? ReadStoreAsync()).ConfigureAwait(false);
         List<ListedRoom<TState>> listed = [];
         var unreadable = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var stored in rooms)
@@ -61,6 +68,13 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
         }
 
         return new() { Rooms = listed, Unreadable = unreadable, Next = next };
+
+        Task<(List<InspectedRoom> Rooms, string? Next)> ReadStoreAsync() => StoreReads.RetryAsync(
+            context,
+            Type,
+            $"list the rooms of the type {Type}",
+            token => ReadAsync(context, room => !room.Record.IsEmpty || room.Problem is not null, token),
+            cancellation);
     }
 
     /// <summary>Reads the page once.</summary>
@@ -90,6 +104,25 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
         }
 
         return (rooms, null);
+    }
+
+    private static byte[] Write((List<InspectedRoom> Rooms, string? Next) page)
+    {
+        var rooms = page.Rooms.Select(room =>
+        {
+            var record = RoomRecord.Empty with { State = room.Record.State, StateVersion = room.Record.StateVersion, Naming = room.Record.Naming };
+            return new RecordedRoom(room.Id, RoomRecordJson.Write(record, new CallReceipts()).ToArray(), room.Problem);
+        });
+        return JsonSerializer.SerializeToUtf8Bytes(new RecordedPage([.. rooms], page.Next), RoomRelations.Format);
+    }
+
+    private static (List<InspectedRoom> Rooms, string? Next) Parse(byte[] bytes, RoomType type)
+    {
+        var page = JsonSerializer.Deserialize<RecordedPage>(bytes, RoomRelations.Format)!;
+        var rooms = page.Rooms.Select(room => room.Problem is null
+            ? InspectedRoom.Of(room.Id, new StoredRoom(room.Record, Version: ""), type)
+            : new InspectedRoom(room.Id, RoomRecord.Empty, State: null, room.Problem));
+        return ([.. rooms], page.Next);
     }
 
     private static void CheckId(string? text, [CallerArgumentExpression(nameof(text))] string name = "")

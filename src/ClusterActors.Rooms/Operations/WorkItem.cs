@@ -55,7 +55,7 @@ internal sealed record WorkItem(RoomKey Room, WorkKind Kind, string Key, string 
         .. record.Jobs.OrderBy(job => job.Key, StringComparer.Ordinal).Select(job => Of(room, job.Key, job.Value, now)),
         .. record.Relations.Outgoing.Where(call => call.IsSetAside).Select(call => Of(room, call)),
         .. record.Alarms.Where(alarm => alarm.Value.IsSetAside).OrderBy(alarm => alarm.Key, StringComparer.Ordinal)
-            .Select(alarm => Of(room, alarm.Key, alarm.Value)),
+            .Select(alarm => Of(room, alarm.Key, alarm.Value, now)),
     ];
 
     private static WorkItem Of(RoomKey room, string key, Job job, long now)
@@ -86,10 +86,10 @@ internal sealed record WorkItem(RoomKey Room, WorkKind Kind, string Key, string 
         Problem = call.Problem,
     };
 
-    private static WorkItem Of(RoomKey room, string name, Alarm alarm) =>
+    private static WorkItem Of(RoomKey room, string name, Alarm alarm, long now) =>
         new(room, WorkKind.Alarm, UnfinishedTurn.KeyOfAlarm(name), name, "", WorkPhase.SetAside)
         {
-            Crashes = alarm.SafeUntil == 0 ? UnfinishedTurn.MaxCrashes : 0,
-            Problem = alarm.SafeUntil == 0 ? UnfinishedTurn.Problem : Alarm.RepeatProblem,
+            Crashes = alarm.WouldRepeat(now) ? 0 : UnfinishedTurn.MaxCrashes,
+            Problem = alarm.WouldRepeat(now) ? Alarm.RepeatProblem : UnfinishedTurn.Problem,
         };
 }

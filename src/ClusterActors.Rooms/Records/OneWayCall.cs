@@ -16,7 +16,10 @@ internal sealed record OneWayCall(string Type, string Id, string Call, byte[] Js
 {
     /// <summary>Why a call is not tried again without an operator's confirmation.</summary>
     public const string RepeatProblem =
-        "Its calls to other rooms may have taken effect, and would do so again, because those rooms no longer remember them.";
+        "Its calls to other rooms may have taken effect, and would do so again, because its retry is too late or makes different calls.";
+
+    /// <summary>The <see cref="EffectsSince"/> of a call that can only begin anew, so that its retry needs the same confirmation as a late one.</summary>
+    public const long LongAgo = 1;
 
     private const int MaxProblemLength = 300;
 

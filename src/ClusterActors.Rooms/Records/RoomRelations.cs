@@ -15,6 +15,10 @@ internal sealed record StreamPosition(long Stream, long Sequence, long EndedAt =
     /// <summary>The attempt of the next call that is known to have failed; 0 for none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int FailedAttempt { get; init; }
+
+    /// <summary>Until when the next call may run, because its journal lasts; 0 if it has none. Version 0.17 drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long SafeUntil { get; init; }
 }
 
 /// <summary>A subscription to a room that knows its subscribers.</summary>
@@ -143,15 +147,20 @@ internal sealed record RoomRelations(
     public RoomRelations WithReceived(CallPosition call) => With(new StreamPosition(call.Stream, call.Sequence));
 
     /// <summary>Whether this attempt of a one-way call, or a later one, is known to have failed.</summary>
-    public bool HasFailed(CallPosition call, int attempt) =>
-        attempt > 0 && FindIncoming(call.Stream) is { } position && position.Sequence == call.Sequence - 1 && position.FailedAttempt >= attempt;
+    public bool HasFailed(CallPosition call, int attempt) => attempt > 0 && Before(call)?.FailedAttempt >= attempt;
 
     /// <summary>Returns the relations after an attempt has failed. A stream in which nothing has taken effect is forgotten like one that has ended.</summary>
     public RoomRelations WithFailedAttempt(CallPosition call, int attempt, long sentAt)
     {
         var isOpen = FindIncoming(call.Stream) is { EndedAt: 0 };
-        return With(new StreamPosition(call.Stream, call.Sequence - 1, isOpen ? 0 : sentAt) { FailedAttempt = attempt });
+        return With(new StreamPosition(call.Stream, call.Sequence - 1, isOpen ? 0 : sentAt) { FailedAttempt = attempt, SafeUntil = SafeUntil(call) });
     }
+
+    /// <summary>Returns the <see cref="StreamPosition.SafeUntil"/> of a one-way call that has not taken effect.</summary>
+    public long SafeUntil(CallPosition call) => Before(call)?.SafeUntil ?? 0;
+
+    public RoomRelations WithSafeUntil(CallPosition call, long time) =>
+        With(new StreamPosition(call.Stream, call.Sequence - 1) { FailedAttempt = Before(call)?.FailedAttempt ?? 0, SafeUntil = time });
 
     /// <summary>Returns the relations after the sender of a stream has ended it. None of its calls runs afterwards, also if none has taken effect.</summary>
     public RoomRelations WithEnded(CallPosition last, long time) =>
@@ -224,7 +233,7 @@ internal sealed record RoomRelations(
     public int BytesAbove(long limit)
     {
         // JSON needs at most six bytes for a character. The constants cover the names and numbers of each kind of item.
-        var most = 160 + (128 * Incoming.Length) + (Removed?.Sum(connection => 3 + (6 * connection.Length)) ?? 0);
+        var most = 160 + (160 * Incoming.Length) + (Removed?.Sum(connection => 3 + (6 * connection.Length)) ?? 0);
         foreach (var call in Outgoing)
         {
             var characters = call.Type.Length + call.Id.Length + call.Call.Length + (call.Problem?.Length ?? 0) + (call.Trace?.Parent.Length ?? 0);
@@ -241,6 +250,8 @@ internal sealed record RoomRelations(
         if (Outgoing.Contains(null!) || Incoming.Contains(null!) || Subscriptions.Contains(null!))
             throw new FormatException("A list contains null.");
     }
+
+    private StreamPosition? Before(CallPosition call) => FindIncoming(call.Stream) is { } position && position.Sequence == call.Sequence - 1 ? position : null;
 
     private RoomRelations With(StreamPosition position) =>
         this with { Incoming = IndexOfIncoming(position.Stream) is >= 0 and var index ? Incoming.SetItem(index, position) : Incoming.Add(position) };

@@ -61,6 +61,10 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
 
     public CallKey WithAlias(UInt128 alias) => this with { Alias = new KeyAlias(alias, Id) };
 
+    /// <summary>Returns the key under which a required nested call is stored if it has changed nothing. Its id is part of the stored format.</summary>
+    /// <remarks>A late copy of the call then changes nothing either. A retry that begins afresh has another round, so its call runs again.</remarks>
+    public CallKey InRound(ulong round) => this with { Id = Id ^ new UInt128(round, 1) };
+
     public void Write(BinaryWriter writer)
     {
         writer.Write((byte)((byte)Origin | (Session is null ? 0 : HasSession)));

@@ -59,14 +59,18 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
     /// <summary>Whether the sender's version of the room type has access rules, so that a version without them must refuse the request.</summary>
     public bool NeedsRules { get; init; }
 
-    /// <summary>The round of the outer call, if this is a nested one. See <see cref="Keys.ReadRounds"/>.</summary>
+    /// <summary>The round of the outer call, if this is a nested one. See <see cref="CallKey.InRound"/>.</summary>
     public ulong Round { get; init; }
 
     /// <summary>Which attempt of a one-way call this is, from 1; 0 if that is not known.</summary>
     public int Attempt { get; init; }
 
-    /// <summary>The position of a nested call that is not a query.</summary>
-    public RunPosition? Position { get; init; }
+    /// <summary>Whether the chain of nested calls has begun in an alarm, whose retries outlast <see cref="RoomOptions.KeyLifetime"/>.</summary>
+    public bool IsOfAlarm { get; init; }
+
+    /// <summary>The place of a nested call in its run, if its caller has version 0.17. That has no journal, so the target checks its retries.</summary>
+    /// <remarks>On the wire, <see cref="IsOfAlarm"/> follows a position. This version sends the key's id there, so that 0.17 checks nothing.</remarks>
+    public UInt128? Position { get; init; }
 
     /// <summary>Returns the envelope of a request to a room that has access rules.</summary>
     public static Envelope ForRules(Caller caller) => new(caller, IsRequired: true) { NeedsRules = true };
@@ -90,7 +94,10 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
         };
         if (parts.HasFlag(Parts.Alias))
             envelope = envelope with { Key = envelope.Key?.WithAlias(reader.ReadUInt128()) };
-        return parts.HasFlag(Parts.Position) ? envelope with { Position = RunPosition.Read(reader) } : envelope;
+        if (!parts.HasFlag(Parts.Position))
+            return envelope;
+        var position = reader.ReadUInt128();
+        return envelope with { Position = position == envelope.Key?.Id ? null : position, IsOfAlarm = reader.ReadBoolean() };
     });
 
     /// <summary>Takes the envelope and the request out of one of the kind <see cref="RequestKind.Enveloped"/>.</summary>
@@ -124,11 +131,12 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
 
     private void Write(BinaryWriter writer)
     {
+        var position = Position ?? (IsOfAlarm ? Key?.Id : null);
         writer.Write((byte)Caller.Kind);
         writer.Write((byte)(
             (Caller.User is null ? Parts.None : Parts.User) | (Key is null ? Parts.None : Parts.Key) | (Released.Length == 0 ? Parts.None : Parts.Released)
             | (NeedsRules ? Parts.NeedsRules : Parts.None) | (Round == 0 ? Parts.None : Parts.Round) | (Attempt == 0 ? Parts.None : Parts.Attempt)
-            | (Key?.Alias is null ? Parts.None : Parts.Alias) | (Position is null ? Parts.None : Parts.Position)));
+            | (Key?.Alias is null ? Parts.None : Parts.Alias) | (position is null ? Parts.None : Parts.Position)));
         if (Caller.User is { } user)
             writer.Write(user);
         Key?.Write(writer);
@@ -142,6 +150,9 @@ internal sealed record Envelope(Caller Caller, bool IsRequired)
             writer.Write7BitEncodedInt(Attempt);
         if (Key?.Alias is { } alias)
             writer.WriteUInt128(alias.Id);
-        Position?.Write(writer);
+        if (position is not { } place)
+            return;
+        writer.WriteUInt128(place);
+        writer.Write(IsOfAlarm);
     }
 }

@@ -1,23 +1,22 @@
 namespace ClusterActors.Rooms.Requests;
 
-/// <summary>The calls that one run of a request makes to rooms, as that request and those calls know them. Thread-safe.</summary>
+/// <summary>The calls that one run of a request makes to rooms, as that request knows them. Thread-safe.</summary>
 internal interface INestedCalls
 {
-    /// <summary>Whether one of the calls may have taken effect, or still may.</summary>
+    /// <summary>Whether one of the calls, or one of an earlier run, may have taken effect or still may.</summary>
     bool MayHaveEffects { get; }
-
-    /// <summary>Whether a target remembers a read, and none of the calls has changed anything. See <see cref="Keys.ReadRounds"/>.</summary>
-    bool HaveOnlyRead { get; }
-
-    /// <summary>Notes that one of the calls has ended, and has certainly changed nothing.</summary>
-    void NoteNoEffect();
-
-    /// <summary>Notes that a target has replied with <see cref="RoomReply.HasOnlyRead"/>.</summary>
-    void NoteRead();
 
     /// <summary>Notes that the outer request cannot run again once its turn is durable.</summary>
     void Settle();
 
     /// <summary>Lets the targets forget the keys early, if the outer request is settled. Call it when its turn is durable.</summary>
     void Release();
+}
+
+/// <summary>Takes the outcome of one of those calls, before the code that has made it continues. Thread-safe.</summary>
+internal interface INestedCall
+{
+    /// <param name="reply">The final reply, if there is one.</param>
+    /// <param name="mayHaveEffects">Whether the call may have changed any room, or still may.</param>
+    void End(RoomReply? reply, bool mayHaveEffects);
 }

@@ -23,7 +23,7 @@ internal static class KeyHashes
         Values = 8,
         Alias = 9,
         Alarm = 10,
-        RunPosition = 11,
+        JournalEntry = 12,
     }
 
     /// <summary>A member of a JSON object or, without a name, an item of an array.</summary>
@@ -72,17 +72,13 @@ internal static class KeyHashes
         return new CallKey(KeyOrigin.OneWay, End(scratch), Fingerprint: 0, Session: null);
     }
 
-    /// <summary>Returns the position of a nested call.</summary>
-    /// <param name="outer">The position of the outer call.</param>
-    /// <param name="room">The room that runs the outer call.</param>
-    /// <param name="earlier">How many calls with a position the outer call has made to the same target before.</param>
-    public static RunPosition PositionIn(RunPosition outer, RoomKey room, int earlier)
+    /// <summary>Returns what identifies a nested call in the journal of its outer call.</summary>
+    public static UInt128 InJournal(RoomKey target, CallKey key)
     {
-        using var scratch = Begin(Subject.RunPosition);
-        scratch.Writer.WriteUInt128(outer.Id);
-        scratch.Writer.Write(room.ToString());
-        scratch.Writer.Write(earlier);
-        return outer with { Id = End(scratch) };
+        using var scratch = Begin(Subject.JournalEntry);
+        scratch.Writer.Write(target.ToString());
+        scratch.Writer.WriteUInt128(key.Alias?.Id ?? key.Id);
+        return End(scratch);
     }
 
     /// <summary>Returns the key of a nested call.</summary>

@@ -46,9 +46,6 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>The calls that the room's code has made for this request, if any. It is not serialized.</summary>
     public INestedCalls? Nested { get; set; }
 
-    /// <summary>The round that the room has stored for the request's key. See <see cref="Keys.ReadRounds"/>. It is not serialized.</summary>
-    public ulong OwnRound { get; set; }
-
     /// <summary>Returns a reply that tells whether those calls may have taken effect.</summary>
     public RoomReply WithEffects(RoomReply reply) => Nested is { MayHaveEffects: true } ? reply with { MayHaveEffects = true } : reply;
 }
@@ -73,6 +70,9 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
 
     /// <summary>The <see cref="ErrorType"/> of the receipt that stands for a large reply of a call that has changed nothing. The caller starts anew.</summary>
     public const string MarkType = "mark:";
+
+    /// <summary>The <see cref="ErrorType"/> of a retry that cannot continue its earlier run (R20), and of the outer calls that fail because of it.</summary>
+    public const string DivergedType = "diverged:";
 
     private const int MaxErrorLength = 2000;
 

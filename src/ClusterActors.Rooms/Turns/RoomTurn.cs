@@ -169,6 +169,14 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     /// <summary>The calls that it has made to rooms with keys; <see langword="null"/> if there are none.</summary>
     public NestedCalls? Nested => Volatile.Read(ref _nested);
 
+    /// <summary>Whether it can run again, and change other rooms. Its calls to them then have keys and a journal (R20).</summary>
+    public bool HasJournal => kind == TurnKind.Alarm || (Request is not null && !IsQuery);
+
+    public UInt128 JournalPlace => Request is { } request ? StoredJournal.PlaceOf(request) : StoredJournal.PlaceOf(OuterKey);
+
+    /// <inheritdoc cref="OuterRun.IsFull"/>
+    public bool LacksJournalSpace { get; set; }
+
     /// <summary>Whether it runs an <see cref="IRoomQuery{TReply}"/>.</summary>
     public bool IsQuery => type.IsQuery(Request?.Body);
 
@@ -187,6 +195,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     private TurnRequest? Body => (TurnRequest?)Request?.Body;
 
+    private CallKey OuterKey => Request is { } request ? KeyHashes.Outer(request) : KeyHashes.OfAlarm(name, Record.Alarms[name]);
+
     /// <summary>Names the turn in the log and in errors.</summary>
     public override string ToString() => $"The {kind.ToString().ToLowerInvariant()} {name}".TrimEnd();
 
@@ -202,7 +212,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     /// <summary>Gives the object up while its code is still running.</summary>
     public void Abandon()
     {
-        _isAbandoned = true;
+        Interlocked.Exchange(ref _isAbandoned, true);
+        Nested?.Close(isAbandoned: true);
         _ = Object.EndAsync();
     }
 
@@ -216,13 +227,22 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public void NoteCall(NestedCall call) => ImmutableInterlocked.Update(
         ref _calls, static (calls, added) => (!calls.IsEmpty && calls.Peek().Reply.IsCompleted ? calls.Pop() : calls).Push(added), call);
 
-    /// <summary>Returns the calls that the turn makes for its request or its alarm; <see langword="null"/> if it has neither. Thread-safe.</summary>
-    public NestedCalls? BeginNestedCall(ReleasedKeys released)
+    /// <summary>Returns the calls that the turn makes; <see langword="null"/> unless it <see cref="HasJournal"/>. Thread-safe.</summary>
+    /// <param name="released">The worker's keys that are no longer needed.</param>
+    /// <param name="earlier">What its earlier runs have left, before it starts.</param>
+    public NestedCalls? BeginNestedCall(ReleasedKeys released, (StoredJournal, Journal)? earlier = null)
     {
-        if (Request is null && kind != TurnKind.Alarm)
+        if (!HasJournal)
             return null;
-        var calls = LazyInitializer.EnsureInitialized(
-            ref _nested, () => Request is null ? new(key, name, Record.Alarms[name], Object.LastCalls, released) : new(Request, Object.LastCalls, released));
+        var calls = LazyInitializer.EnsureInitialized(ref _nested, () =>
+        {
+            var isOfAlarm = Request is null or { Body.Envelope.IsOfAlarm: true };
+            var run = new OuterRun(key, OuterKey, isOfAlarm, Body is OneWayRequest, Started, Deadline, EarlierSaves) { IsFull = LacksJournalSpace };
+            var journal = earlier ?? (new StoredJournal(JournalPlace), new Journal([]));
+            return new NestedCalls(context, run, journal, Object.LastCalls, released, message => _actor!.Tell(message, ActorRefs.NoSender));
+        });
+        if (_isAbandoned)
+            calls.Close(isAbandoned: true);
         Request?.Nested = calls;
         return Object.LastCalls = calls;
     }
@@ -383,6 +403,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                     await Room!.RunAlarmAsync(name, _cancel).ConfigureAwait(false);
                 else
                     await Room!.RunTimerAsync(name, _cancel).ConfigureAwait(false);
+                Nested?.CheckRepeated();
                 Access?.CheckSubscribers();
                 Access?.CheckReadersAfterQuery();
                 State = _state.End();

@@ -40,6 +40,24 @@ internal enum Verdict
     Overflows,
 }
 
+/// <summary>In which runs of its parent an inner call is made.</summary>
+internal enum Occasion
+{
+    Always,
+
+    /// <summary>Only before a late failure, as the release of a reservation.</summary>
+    ToUndo,
+
+    /// <summary>A query to its room decides between it and its <see cref="Plan.Alternative"/>.</summary>
+    ByRead,
+
+    /// <summary>It takes turns with its <see cref="Plan.Alternative"/>, as a target with a new id would.</summary>
+    ByRun,
+
+    /// <summary>It is the alternative of another call.</summary>
+    Instead,
+}
+
 /// <summary>What one call, alarm or job does. It saves once, and can begin further plans, which is how a run mixes the features.</summary>
 internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long issuedAt)
 {
@@ -85,11 +103,22 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
     /// <summary>Whether each run of its parent gives it another argument, as the time or a new id would.</summary>
     public bool Varies { get; set; }
 
+    public Occasion Occasion { get; set; }
+
+    /// <summary>The inner call that its parent may make instead. At most one of the two may take effect.</summary>
+    public Plan? Alternative { get; set; }
+
+    /// <summary>Whether a retry of its parent can fail because of it.</summary>
+    public bool Diverges => Varies || Occasion is Occasion.ToUndo or Occasion.ByRun;
+
     /// <summary>Whether it is a command that must not create its room, as with <c>RoomIds.Existing</c>.</summary>
     public bool MustExist { get; set; }
 
     /// <summary>How often it has been made as an inner call.</summary>
     public int Calls { get; set; }
+
+    /// <summary>How often its parent has chosen between it and its <see cref="Alternative"/>.</summary>
+    public int Choices { get; set; }
 
     /// <summary>The size of its reply. A key stores the reply, so a large one moves the room's keys to a segment.</summary>
     public int ReplyPadding { get; set; }
@@ -104,7 +133,7 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
     /// <summary>Whether one of its runs has thrown, or it was set aside.</summary>
     public bool HasFailed { get; set; }
 
-    /// <summary>Whether it is an alarm that was set aside with the warning that a retry repeats its inner calls.</summary>
+    /// <summary>Whether it is an alarm or a one-way call that was set aside with the warning that a retry repeats its inner calls.</summary>
     public bool WasRenewed { get; set; }
 
     /// <summary>Whether its caller has been told that nothing has happened.</summary>
@@ -131,6 +160,7 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
             Deletes ? "deletes" : null,
             Publishes ? "publishes" : null,
             Varies ? "varies" : null,
+            Occasion == Occasion.Always ? null : $"{Occasion}",
             MustExist ? "needs an existing room" : null,
             ReplyPadding == 0 ? null : $"replies with {ReplyPadding} bytes",
             .. Children.Select(child => child.Describe()),

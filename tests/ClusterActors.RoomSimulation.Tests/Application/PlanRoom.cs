@@ -65,7 +65,7 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
         var verdict = Begin(plan);
         if (verdict == Verdict.Declines)
             return Answer.Declined;
-        await CallChildrenAsync(plan, cancel);
+        await CallChildrenAsync(plan, verdict, cancel);
 
         // The wait can outlast the call, so it ends with the faults.
         if (world.Weather.IsStormy)
@@ -95,7 +95,7 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
         if (late > Starts.SuspectAfter + world.Clocks.LargestStep)
             world.Starts.CheckSuspect(instance, plan.Room, UnfinishedTurn.KeyOfAlarm(name), RarePath.SuspectAlarm);
         var verdict = Begin(plan);
-        await CallChildrenAsync(plan, cancel);
+        await CallChildrenAsync(plan, verdict, cancel);
         Finish(plan, verdict);
     }
 
@@ -107,27 +107,44 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
 
     private static string NameOf(Plan plan) => plan.Id.ToString(CultureInfo.InvariantCulture);
 
-    private async Task CallChildrenAsync(Plan plan, CancellationToken cancel)
+    private async Task CallChildrenAsync(Plan plan, Verdict verdict, CancellationToken cancel)
     {
         try
         {
-            foreach (var inner in plan.Children.Where(child => child.Way == Way.InnerCall))
+            var undoes = verdict is Verdict.ThrowsLate or Verdict.RefusesLate;
+            var calls = plan.Children.Where(child => child is { Way: Way.InnerCall, Occasion: not (Occasion.Instead or Occasion.ToUndo) });
+            foreach (var planned in calls.Concat(plan.Children.Where(child => undoes && child.Occasion == Occasion.ToUndo)))
             {
+                var inner = await ChooseAsync(planned, cancel);
                 if (plan.Way == Way.Alarm && inner.Runs.Exists(run => run.IsDurable))
                     world.Paths.Add(RarePath.RepeatedCallOfAlarm);
                 var call = CallOf(inner, inner.Varies ? ++inner.Calls : null);
-                world.Ledger.NoteReply(instance, inner, await instance.Room(inner.Room).AsServer().CallAsync(call, cancel));
-                if (State.Runs is [.., var earlier])
+                var reply = instance.Room(inner.Room).AsServer().CallAsync(call, cancel);
+                var isFromJournal = reply.IsCompleted;
+                world.Ledger.NoteReply(instance, inner, await reply);
+                if (!isFromJournal && State.Runs is [.., var earlier])
                     world.Ledger.NoteSeen(instance, earlier, "A nested call");
             }
         }
         catch (RoomException failure)
         {
             plan.WasRefused |= failure.Error == RoomError.Refused;
-            if (failure.ExceptionType == RunPosition.DivergedType && !instance.IsDead)
+            if (failure.ExceptionType == RoomReply.DivergedType && !instance.IsDead)
                 world.Ledger.NoteDiverged(plan, failure);
             throw;
         }
+    }
+
+    private async ValueTask<Plan> ChooseAsync(Plan call, CancellationToken cancel)
+    {
+        if (call.Occasion == Occasion.ToUndo)
+            world.Paths.Add(RarePath.UndoneCall);
+        if (call.Alternative is not { } other)
+            return call;
+        if (call.Runs.Concat(other.Runs).Any(run => run.IsDurable))
+            world.Paths.Add(call.Occasion == Occasion.ByRead ? RarePath.RepeatedBranch : RarePath.OtherTarget);
+        var number = call.Occasion == Occasion.ByRun ? ++call.Choices : (await instance.Room(call.Room).AsServer().CallAsync(new Query(), cancel)).Run;
+        return number % 2 == 0 ? call : other;
     }
 
     private Verdict Begin(Plan plan)

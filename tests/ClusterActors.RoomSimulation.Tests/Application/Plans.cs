@@ -24,6 +24,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _largeReplies = dice.Rate(0.3);
     private readonly double _declines = dice.Rate(0.8);
     private readonly double _varying = dice.Rate(0.5);
+    private readonly double _undoing = dice.Rate(0.5);
+    private readonly double _choices = dice.Rate(0.8);
     private readonly double _existing = dice.Pick(0, 0.2, 0.5);
     private readonly double _overflows = dice.Rate(0.1);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
@@ -38,9 +40,6 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     public Plan New(Way way) => New(way, dice.Between(0, settings.Rooms.Count - 1), parent: null, depth: 0);
 
     public Plan New(Way way, RoomKey room) => New(way, settings.Rooms.Index().First(each => each.Item == room).Index, parent: null, depth: 0);
-
-    // A one-way call whose retry differs waits for its keys to expire, which takes longer than a run.
-    private static bool MayVary(Plan plan) => plan.Way == Way.InnerCall ? MayVary(plan.Parent!) : plan.Way != Way.Send;
 
     private Plan Add(Way way, RoomKey room, Plan? parent)
     {
@@ -60,7 +59,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         plan.Toggles = plan.Room.Type == ClubRoom.Type && dice.Chance(_toggles) ? dice.Pick(Settings.Users) : null;
         plan.Deletes = dice.Chance(_deletions);
         plan.Publishes = plan.Room.Type == AccountRoom.Type && dice.Chance(_messages);
-        plan.Varies = way == Way.InnerCall && MayVary(plan) && dice.Chance(_varying);
+        plan.Varies = way == Way.InnerCall && dice.Chance(_varying);
         plan.MustExist = way == Way.Command && dice.Chance(_existing);
         plan.Deletes |= plan.MustExist && dice.Chance(0.3);
 
@@ -70,7 +69,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
             AddChildren(plan, room, depth + 1, mayAwait: way != Way.Job);
 
         // The keys of such inner calls matter only in a second run.
-        if (plan.Children.Exists(child => child.Varies || (way == Way.Alarm && child.Way == Way.InnerCall)) && dice.Chance(0.5))
+        if (plan.Children.Exists(child => child.Varies || child.Occasion != Occasion.Always || (way == Way.Alarm && child.Way == Way.InnerCall)) && dice.Chance(0.5))
             plan.Verdicts.Enqueue(Verdict.ThrowsLate);
         AddVerdicts(plan, mayRefuse: !isBackground);
         return plan;
@@ -100,7 +99,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         for (var count = 0; count < 2; count++)
         {
             if (mayAwait && room < last && dice.Chance((plan.Way == Way.Alarm ? 0.6 : _innerCalls) / (count + 1)))
-                plan.Children.Add(New(Way.InnerCall, dice.Between(room + 1, last), plan, depth));
+                AddInnerCall(plan, room, depth);
             if (dice.Chance(_sends / (count + 1) / depth))
                 plan.Children.Add(New(Way.Send, dice.Between(0, last), plan, depth));
         }
@@ -109,5 +108,26 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
             plan.Children.Add(New(Way.Alarm, room, plan, depth));
         if (dice.Chance(_jobs))
             plan.Children.Add(New(Way.Job, room, plan, depth));
+    }
+
+    private void AddInnerCall(Plan plan, int room, int depth)
+    {
+        var call = AddCall(dice.Chance(_choices) ? dice.Pick(Occasion.ByRead, Occasion.ByRead, Occasion.ByRun) : Occasion.Always, depth);
+        if (call.Occasion != Occasion.Always)
+        {
+            call.Alternative = AddCall(Occasion.Instead, MaxDepth);
+            call.Alternative.Alternative = call;
+        }
+
+        if (dice.Chance(_undoing))
+            AddCall(Occasion.ToUndo, MaxDepth);
+
+        Plan AddCall(Occasion occasion, int itsDepth)
+        {
+            var child = New(Way.InnerCall, dice.Between(room + 1, settings.Rooms.Count - 1), plan, itsDepth);
+            child.Occasion = occasion;
+            plan.Children.Add(child);
+            return child;
+        }
     }
 }

@@ -121,7 +121,7 @@ internal sealed class Ledger(World world)
         var root = plan;
         while (root.Way == Way.InnerCall)
             root = root.Parent!;
-        if (!failure.MayHaveHappened || !root.WithDescendants().Any(each => each.Varies))
+        if (!failure.MayHaveHappened || !(root.WithDescendants().Any(each => each.Diverges) || world.Clocks.WereWrong))
             Fail($"A retry fails although it makes the same calls, or hides its first run: {plan}. {failure.Message}");
     }
 
@@ -164,7 +164,9 @@ internal sealed class Ledger(World world)
         foreach (var call in record.Relations.Outgoing.Where(call => call.IsSetAside))
         {
             world.Paths.Add(RarePath.SetAsideCall);
-            world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan].HasFailed = true;
+            var plan = world.Plans[JsonSerializer.Deserialize<Tell>(call.Json, JsonSerializerOptions.Web)!.Plan];
+            plan.HasFailed = true;
+            plan.WasRenewed |= call.EffectsSince == OneWayCall.LongAgo;
         }
 
         foreach (var (name, _) in record.Alarms.Where(alarm => alarm.Value is { IsSetAside: true, SafeUntil: not 0 }))
@@ -186,7 +188,7 @@ internal sealed class Ledger(World world)
             run.DurableSince = 0;
     }
 
-    /// <summary>Whether a plan comes from an inner call of an alarm that an operator may have retried with new keys.</summary>
+    /// <summary>Whether a plan comes from an inner call of an alarm or a one-way call that an operator may have retried with new keys.</summary>
     private static bool IsRenewed(Plan plan) => plan is { Way: Way.InnerCall, Parent.WasRenewed: true } || (plan.Parent is { } parent && IsRenewed(parent));
 
     private void Fail(string violation) => world.Scheduler.Fail(violation);
@@ -235,6 +237,10 @@ internal sealed class Ledger(World world)
             Fail($"A run is saved after its caller has got Retry: {run}.");
         if (plan.Runs.Count(each => each.IsDurable) > 1 && !MayRepeat(plan))
             Fail($"An effect happens twice: {plan}.");
+        if (plan.Alternative is { } other && other.Runs.Exists(each => each.IsDurable) && !MayRepeat(plan) && !MayRepeat(other))
+            Fail($"Two runs have taken different branches: {plan} and {other} have both happened.");
+        if (plan.Children.Find(child => child.Occasion == Occasion.ToUndo && child.Runs.Exists(each => each.IsDurable) && !MayRepeat(child)) is { } undo)
+            Fail($"A run is saved after an earlier one has undone its calls: {run}, after {undo}.");
         if (plan.Way is Way.Send or Way.Alarm or Way.Job && !MayHaveHappened(plan.Parent!))
             Fail($"An effect has no durable cause: {run}, but not {plan.Parent}.");
         if (plan.MustExist && run.Previous is null)

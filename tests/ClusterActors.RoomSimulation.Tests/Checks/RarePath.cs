@@ -41,6 +41,15 @@ internal enum RarePath
     /// <summary>A retry has made another inner call than an earlier run.</summary>
     DivergedRetry,
 
+    /// <summary>A run has undone an inner call before it failed.</summary>
+    UndoneCall,
+
+    /// <summary>A retry has branched on a read, after one of the branches had taken effect.</summary>
+    RepeatedBranch,
+
+    /// <summary>A retry has chosen its target anew, after one of the targets had changed.</summary>
+    OtherTarget,
+
     /// <summary>An alarm has made an inner call again that had taken effect.</summary>
     RepeatedCallOfAlarm,
 

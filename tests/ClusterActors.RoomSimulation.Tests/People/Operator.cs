@@ -59,8 +59,8 @@ internal sealed class Operator(World world)
         {
             await DecideAsync(instance, room, WorkAction.Retry);
 
-            // A wrong clock lets keys expire, and a retry then needs a confirmation.
-            if (world.Clocks.WereWrong)
+            // A wrong clock lets keys expire, and a retry then needs a confirmation. So does one that has made different calls.
+            if (world.Clocks.WereWrong || world.Plans.All.Any(plan => plan is { Way: Way.Send, WasRenewed: true }))
                 await instance.Runtime.Caller.AskAsync<int>(room, new ResolveRequest(new Resolution(Drops: false, Key: null) { IsConfirmed = true }), default);
         }
     });

@@ -104,7 +104,8 @@ public sealed class AlarmKeySpecs : IAsyncLifetime
         var charge = _rooms.Script.Step(room => room.Add());
         await SetAsync(retry == "is late" ? ChargeAndFailOnceAsync : async cancel =>
         {
-            await _rooms["b"].CallAsync(charge with { Padding = $"{Guid.NewGuid()}" }, cancel);
+            if (_runs != 1)
+                await _rooms["b"].CallAsync(charge, cancel);
             FailUpTo(1);
         });
         await FireAfterAsync(TimeSpan.FromSeconds(1), runs: 1);
@@ -113,12 +114,12 @@ public sealed class AlarmKeySpecs : IAsyncLifetime
         await FireAfterAsync(TimeSpan.FromMinutes(minutes), runs: 1);
         await FireAfterAsync(TimeSpan.FromMinutes(minutes), runs: 1);
 
-        var item = Assert.Single(WorkItem.AllOf(RoomHarness.Key, await KeySpecs.RecordAsync(_rooms), now: 0));
+        var item = Assert.Single(WorkItem.AllOf(RoomHarness.Key, await KeySpecs.RecordAsync(_rooms), _rooms.Runtime.Node.Now));
         Assert.Contains("other rooms", item.Problem, StringComparison.Ordinal);
         Assert.Equal((0, 1), (await CountAsync("a"), await CountAsync("b")));
 
         await new WorkDecision(WorkAction.Retry, Key: null).SendAsync(_rooms.Runtime.Caller, RoomHarness.Key, default);
-        await FireAfterAsync(TimeSpan.Zero, runs: 2);
+        await FireAfterAsync(TimeSpan.Zero, runs: retry == "differs" ? 3 : 2);
         Assert.Equal((1, 2), (await CountAsync("a"), await CountAsync("b")));
     }
 
@@ -153,7 +154,7 @@ public sealed class AlarmKeySpecs : IAsyncLifetime
         for (var run = 1; run <= 20; run++)
             await FireAfterAsync(TimeSpan.FromMinutes(5), run);
 
-        Assert.InRange(UsedKey.ReadAll((await KeySpecs.RecordAsync(_rooms, "b")).Keys?.Recent ?? []).Count, 2, 8);
+        Assert.InRange(UsedKey.ReadAll((await KeySpecs.RecordAsync(_rooms, "b")).Keys?.Recent ?? []).Count, 1, 4);
         Assert.Equal(20, await CountAsync("b"));
     }
 

@@ -15,7 +15,7 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Takes one call at a time through random replies and events, and compares its attempts and its outcome with a recording.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync.")]
-public sealed class CallTraceSpecs : IRoomRouter, INestedCalls, IAsyncLifetime
+public sealed class CallTraceSpecs : IRoomRouter, INestedCall, IAsyncLifetime
 {
     private const int Step = 50;
 
@@ -70,10 +70,6 @@ public sealed class CallTraceSpecs : IRoomRouter, INestedCalls, IAsyncLifetime
     public CallTraceSpecs() =>
         _worker = new RoomHarness(route: _ => this, services: services => new Script().AddTo(services.AddSingleton(new RoomClock(_time))));
 
-    bool INestedCalls.MayHaveEffects => false;
-
-    bool INestedCalls.HaveOnlyRead => false;
-
     private RoomCaller Calls => _worker.Runtime.Caller;
 
     private bool IsInFlight => _attempt is { ReplyTo: PendingCall call } && Calls.ListInFlight().Contains(call);
@@ -91,13 +87,13 @@ public sealed class CallTraceSpecs : IRoomRouter, INestedCalls, IAsyncLifetime
         _attempt = request;
     }
 
-    void INestedCalls.NoteNoEffect() => Note("-> has no effect");
-
-    void INestedCalls.NoteRead() => Note("-> has only read");
-
-    void INestedCalls.Settle() => throw new NotSupportedException();
-
-    void INestedCalls.Release() => throw new NotSupportedException();
+    void INestedCall.End(RoomReply? reply, bool mayHaveEffects)
+    {
+        if (reply is { HasOnlyRead: true })
+            Note("-> has only read");
+        if (!mayHaveEffects)
+            Note("-> has no effect");
+    }
 
     [Fact]
     public async Task Some_scripts_give_the_recorded_attempts_and_outcomes() =>

@@ -1,5 +1,6 @@
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Rooms.Tests;
@@ -61,6 +62,11 @@ public class MarkSpecs
         {
             await caller.RunAsync(caller.NextAttempt());
             await caller.Host.StopRoomsAsync();
+
+            // Version 0.17 leaves no journal, which would make the second run fail.
+            var stored = (await caller.Host.Store.ReadAsync(RoomHarness.Key, default))!;
+            var json = RoomRecordJson.Write(RoomRecordJson.Read(stored.Json, out var receipts) with { Keys = null }, receipts);
+            await caller.Host.Store.TryWriteAsync(RoomHarness.Key, json, stored.Version, lifetime: null, default);
         }
 
         await caller.DeliverAsync(caller.NextAttempt());

@@ -1,6 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Requests;
+using ClusterActors.Rooms.Time;
 using ClusterActors.TestSupport;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -8,11 +11,23 @@ namespace ClusterActors.Rooms.Tests;
 [SuppressMessage("Design", "CA1001", Justification = "IAsyncLifetime disposes the fields.")]
 public sealed class DivergedRetrySpecs : IAsyncLifetime
 {
-    private readonly RoomHarness _rooms = new();
+    /// <summary>Real time, in which a held call does not wait its five seconds for a parallel branch.</summary>
+    private sealed class Impatient : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime.TotalSeconds is >= 5 and < 10 ? TimeSpan.FromMilliseconds(1) : dueTime, period);
+    }
+
+    private readonly RoomHarness _rooms;
     private readonly Run _charge;
     private int _runs;
 
-    public DivergedRetrySpecs() => _charge = _rooms.Script.Step(room => room.Add());
+    public DivergedRetrySpecs()
+    {
+        var script = new Script();
+        _rooms = new RoomHarness(script: script, services: services => script.AddTo(services.AddSingleton(new RoomClock(new Impatient()))));
+        _charge = script.Step(room => room.Add());
+    }
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -21,16 +36,19 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
     [Theory]
     [InlineData("arguments", nameof(Run))]
     [InlineData("call", nameof(Increment))]
-    [InlineData("reads before", nameof(Run))]
-    public async Task A_retry_that_makes_another_call_at_the_same_position_fails_and_names_it(string difference, string name)
+    [InlineData("target", nameof(Run))]
+    public async Task A_retry_that_makes_another_call_fails_and_names_both(string difference, string name)
     {
-        var query = new RunQuery(_rooms.Script.Step(_ => { }).Step);
         var order = _rooms.Script.Step(async (room, cancel) =>
         {
             var isRetry = ++_runs > 1;
-            if (isRetry && difference == "reads before")
-                await room.Other("b").CallAsync(query, cancel);
-            await (isRetry && difference == "call" ? room.Other("b").CallAsync(new Increment(), cancel) : (Task)room.Other("b").CallAsync(Stamped(), cancel));
+            await ((isRetry ? difference : "") switch
+            {
+                "arguments" => room.Other("b").CallAsync(Stamped(), cancel),
+                "call" => (Task)room.Other("b").CallAsync(new Increment(), cancel),
+                "target" => room.Other("b2").CallAsync(_charge, cancel),
+                _ => room.Other("b").CallAsync(_charge, cancel),
+            });
             return isRetry ? "" : throw new IOException("The mail server does not reply.");
         });
         await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.CallOnceAsync(order, "k"));
@@ -39,7 +57,8 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
         var failure = await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.CallOnceAsync(order, "k"));
 
         Assert.Equal((RoomError.Failed, true, 1), (failure.Error, failure.MayHaveHappened, await ChargesAsync()));
-        Assert.Contains($"The call {name} to script/b", failure.Message, StringComparison.Ordinal);
+        Assert.Matches($"cannot make the call {name} to script/b2?, because it has not repeated the call Run to script/b,", failure.Message);
+        Assert.Equal(0, await _rooms["b2"].CallAsync(new Count()));
     }
 
     [Fact]
@@ -106,30 +125,46 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
 
         await _rooms.RunAsync(room => room.Send("c", order));
 
-        await Eventually.HoldsAsync(() => _rooms.Failures.Contains("deliver") || _runs > 1, "the retry has ended");
+        await Eventually.HoldsAsync(
+            async () => (await KeySpecs.RecordAsync(_rooms)).Relations.Outgoing is [{ IsSetAside: true }], () => "the call is set aside");
         Assert.Equal((1, false), (await ChargesAsync(), _rooms.Failures.Contains("send")));
+        Assert.True(NestedEffects.WouldRepeat(_rooms.Runtime.Context, (await KeySpecs.RecordAsync(_rooms)).Relations.Outgoing[0]));
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public async Task A_retry_finds_its_first_call_if_one_of_the_runs_is_on_version_0_16(int oldRun)
+    [Fact]
+    public async Task The_target_checks_the_retry_of_a_caller_that_has_version_0_17()
     {
-        // That version sends the caller and the key, and reads nothing after them.
-        await using var rooms = new RoomHarness(script: _rooms.Script, route: router => new Relay(request => router.Send(
-            request is { Room.Id: "b", Body.Envelope: { } sent } && Volatile.Read(ref _runs) == oldRun
-                ? request with { Body = request.Body.In(new Envelope(sent.Caller, sent.IsRequired) { Key = sent.Key }) }
-                : request with { Body = RequestBody.Decode(request.Body.Wire) })));
-        var order = rooms.Script.Step(async (room, cancel) =>
-        {
-            Interlocked.Increment(ref _runs);
-            var reply = await room.Other("b").CallAsync(new Increment(), cancel);
-            return _runs == 1 ? throw new IOException("The mail server does not reply.") : $"{reply}";
-        });
-        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
-        await rooms.StopRoomsAsync();
+        await CallAsync(keyId: 1);
+        await CallAsync(keyId: 1);
 
-        Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
+        var failure = await Assert.ThrowsAsync<RoomException>(() => CallAsync(keyId: 2));
+
+        Assert.Equal((RoomReply.DivergedType, true, 1), (failure.ExceptionType, failure.MayHaveHappened, await ChargesAsync()));
+
+        Task CallAsync(uint keyId)
+        {
+            var envelope = new Envelope(Caller.Server, IsRequired: true) { Key = new CallKey(KeyOrigin.Inherited, keyId, keyId, Session: null), Position = 9 };
+            var body = new CallRequest(new SerializedCall(nameof(Increment), "{}"u8.ToArray())).In(envelope);
+            return _rooms.Runtime.Caller.SendAsync(new RoomKey("script", "b"), RequestBody.Decode(body.Wire));
+        }
+    }
+
+    [Fact]
+    public async Task A_retry_whose_first_run_has_left_no_journal_as_on_version_0_17_finds_its_calls_by_their_keys()
+    {
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            var reply = await room.Other("b").CallAsync(new Increment(), cancel);
+            return ++_runs == 1 ? throw new IOException("The mail server does not reply.") : $"{reply}";
+        });
+        await _rooms.Room.CallAsync(new Increment());
+        var before = await _rooms.Store.ReadAsync(RoomHarness.Key, default);
+        await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.CallOnceAsync(order, "k"));
+        await _rooms.StopRoomsAsync();
+        var after = await _rooms.Store.ReadAsync(RoomHarness.Key, default);
+        Assert.NotNull(await _rooms.Store.TryWriteAsync(RoomHarness.Key, before!.Json, after!.Version, lifetime: null, default));
+
+        Assert.Equal("1", await _rooms.Room.CallOnceAsync(order, "k"));
     }
 
     private Run Stamped() => _charge with { Padding = $"{Guid.NewGuid()}" };

@@ -1,5 +1,4 @@
 using ClusterActors.Rooms.Keys;
-using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 
@@ -12,71 +11,79 @@ public class NestedCallsSpecs
     private static readonly CallKey Outer = new(KeyOrigin.Given, Id: 5, Fingerprint: 0, Session: null);
 
     private readonly ReleasedKeys _released = new();
-    private readonly NestedCalls _calls;
-
-    public NestedCallsSpecs() => _calls = new(new RoomRequest(RoomHarness.Key, Call(Outer), new RoomCallId(9, 0, 1), 0, 1000), previous: null, _released);
 
     [Fact]
     public void The_same_call_gets_the_same_key_only_after_a_failure()
     {
+        var nested = new NestedKeys(RoomHarness.Key, Outer, []);
+        List<CallKey> keys = [];
         Task<int>[] replies = [Task.FromException<int>(new TimeoutException()), Task.FromCanceled<int>(new(true)), Task.FromResult(1), Task.FromResult(2)];
 
-        var keys = replies.Select(reply => Start(reply).Key!).ToList();
+        foreach (var reply in replies)
+        {
+            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), (key, _) =>
+            {
+                keys.Add(key);
+                return reply;
+            });
+        }
 
         Assert.Equal([0, 0, 0, 1], keys.Select(key => Enumerable.Range(0, 3).First(earlier =>
             KeyHashes.Nested(Outer, RoomHarness.Key, Caller.Server, key.Fingerprint, earlier).Id == key.Id)));
     }
 
     [Fact]
-    public void A_nested_call_must_not_run_without_its_key_if_the_outer_one_has_a_given_key() => Assert.True(Start(Task.FromResult(1)).IsRequired);
-
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void The_keys_of_a_call_its_position_and_its_read_are_released_once_and_only_if_the_outer_call_cannot_run_again(bool isSettled)
+    public async Task A_nested_call_must_not_run_without_its_key_if_the_outer_one_has_a_given_key()
     {
-        var sent = Start(Task.FromResult(1));
-        if (isSettled)
-            _calls.Settle();
+        Envelope? sent = null;
+        await using var rooms = new RoomHarness(route: router => new Relay(request =>
+        {
+            sent = request.Body.Envelope;
+            router.Send(request);
+        }));
 
-        _calls.Release();
-        _calls.Release();
+        await rooms.Room.CallOnceAsync(rooms.Script.Step(async (room, cancel) => $"{await room.Other("b").CallAsync(new Increment(), cancel)}"), "k");
 
-        Assert.Equal(isSettled ? [sent.Key!.Id, sent.Position!.Id, ReadRounds.KeyOfRead(sent.Key, sent.Round).Id] : [], _released.Take(Target));
-        Assert.Empty(_released.Take(Target));
+        Assert.True(sent is { IsRequired: true, Key.Origin: KeyOrigin.Inherited });
     }
 
     [Fact]
-    public void Calls_have_only_read_if_one_has_read_and_none_may_have_changed_anything()
+    public void The_id_of_a_read_never_changes() => Assert.Equal(new UInt128(9, 4), Outer.InRound(9).Id);
+
+    [Fact]
+    public void The_call_of_an_alarm_has_its_own_key_as_the_position_that_version_0_17_reads()
     {
-        Assert.False(_calls.HaveOnlyRead);
-        Start(Task.FromResult(1));
-        _calls.NoteRead();
-        Assert.False(_calls.HaveOnlyRead);
+        var envelope = new Envelope(Caller.Server, IsRequired: false) { Key = Outer, IsOfAlarm = true };
 
-        _calls.NoteNoEffect();
+        var trailer = Call(envelope).Wire.Trailer!;
 
-        Assert.True(_calls.HaveOnlyRead);
+        Assert.Equal(Call(envelope with { Position = Outer.Id }).Wire.Trailer, trailer);
+        Assert.True(Envelope.Read(trailer, isRequired: false) is { IsOfAlarm: true, Position: null });
     }
 
     [Fact]
-    public void The_ids_of_rounds_and_reads_never_change()
+    public void A_stored_journal_never_changes_its_form()
     {
-        Assert.Equal(0UL, Start(Task.FromResult(1)).Round);
-        Assert.Equal(((UInt128)7, new UInt128(9, 4)), (ReadRounds.KeyOfRound(Outer).Id, ReadRounds.KeyOfRead(Outer, round: 9).Id));
+        var table = new KeyTable();
+        var part = Convert.FromHexString("01" + "0700000000000000" + "0000000000000000" + "0300000000000000" + "03" + "0163" + "05" + "06" + "0131");
+        var place = new UInt128(0x6A6F_7572_6E61_6C00, 0x9E37_79B9_7F4A_7C10);
+        table.Add(new UsedKey(new CallKey(KeyOrigin.Inherited, place, Fingerprint: 0, Session: null), expires: 10, isRefusal: false, part));
+
+        var (stored, journal) = StoredJournal.Find(table, StoredJournal.PlaceOf(Outer), now: 0)!.Value;
+        stored.Replace(table, Outer, journal.Summarize(), now: 0);
+
+        Assert.Equal((7UL, new JournalChange("c", SentAt: 5, Delay: 6)), (stored.Round, journal.Unrepeated));
+        Assert.Equal("1"u8.ToArray(), journal.ReplyTo(3)!.Json);
+        Assert.Equal(part, table.Get(place, now: 10)!.Content);
     }
 
     [Fact]
-    public void A_position_follows_the_parts_of_an_envelope_that_version_0_16_reads()
+    public void A_damaged_journal_has_a_change_that_no_retry_can_repeat()
     {
-        var sent = Start(Task.FromResult(1)) with { IsRequired = false, Key = Outer.WithAlias(6) };
+        var table = new KeyTable();
+        table.Add(new UsedKey(Outer with { Id = StoredJournal.PlaceOf(Outer) }, expires: 10, isRefusal: false, [1, 2, 3]));
 
-        var (whole, old) = (TrailerOf(sent), TrailerOf(sent with { Position = null }));
-
-        Assert.Equal(old[2..], whole[2..old.Length]);
-        Assert.Equal(sent.Position, Envelope.Read(whole, isRequired: false).Position);
-
-        static byte[] TrailerOf(Envelope envelope) => Call(key: null).In(envelope).Wire.Trailer!;
+        Assert.NotNull(StoredJournal.Find(table, StoredJournal.PlaceOf(Outer), now: 0)?.Journal.Unrepeated);
     }
 
     [Theory]
@@ -107,16 +114,5 @@ public class NestedCallsSpecs
         Assert.Equal(areTaken ? 1 : 0, _released.Take(rare).Length);
     }
 
-    private static RequestBody Call(CallKey? key) => new CallRequest(new("add", "{}"u8.ToArray())).In(new Envelope(Caller.Server, IsRequired: false) { Key = key });
-
-    private Envelope Start(Task<int> reply)
-    {
-        Envelope? sent = null;
-        _ = _calls.Start(Target, Call(key: null), body =>
-        {
-            sent = body.Envelope;
-            return reply;
-        });
-        return sent!;
-    }
+    private static RequestBody Call(Envelope envelope) => new CallRequest(new("add", "{}"u8.ToArray())).In(envelope);
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ClusterActors.Rooms.Storage;
-using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.Time.Testing;
 
@@ -122,31 +121,6 @@ public class NestedKeySpecs
     }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(60, true)]
-    public async Task A_one_way_call_that_an_outage_has_interrupted_is_reported_if_its_inner_calls_are_forgotten(int minutes, bool isReported)
-    {
-        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
-        var store = new MemoryRoomStore();
-        var script = new Script();
-        await using (var crashing = new RoomHarness(store, clock: clock, script: script, route: router => new Relay(request =>
-        {
-            if (request.Room.Id != "b")
-                router.Send(request);
-        })))
-        {
-            await crashing.RunAsync(room => room.Send("b", script.Step(target => target.Publish("arrived"))));
-        }
-
-        clock.Advance(TimeSpan.FromMinutes(minutes));
-        await using var rooms = new RoomHarness(store, clock: clock, script: script);
-        await rooms.Runtime.Caller.WakeAsync(RoomHarness.Key, token: 0);
-
-        await Eventually.HoldsAsync(() => !rooms.Published.IsEmpty, "the call has arrived");
-        Assert.Equal(isReported, rooms.Failures.Contains("keys"));
-    }
-
-    [Theory]
     [InlineData("saves", true)]
     [InlineData("reads", false)]
     [InlineData("refuses", false)]
@@ -237,7 +211,7 @@ public class NestedKeySpecs
 
         var keys = (await KeySpecs.RecordAsync(rooms, "b")).Keys!;
         Assert.Empty(keys.Segments);
-        Assert.InRange(UsedKey.ReadAll(keys.Recent).Count, 2, 4);
+        Assert.InRange(UsedKey.ReadAll(keys.Recent).Count, 1, 2);
 
         Task CallAsync(int number) => outer == "plain"
             ? rooms.Room.CallAsync(step)

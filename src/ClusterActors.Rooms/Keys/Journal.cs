@@ -1,0 +1,139 @@
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Keys;
+
+/// <summary>A call that may have changed its room, so that each retry must repeat it.</summary>
+/// <param name="Call">Names the call and its target in errors.</param>
+/// <param name="SentAt">When it was first recorded, in Unix milliseconds.</param>
+/// <param name="Delay">For how many milliseconds its run had been going by then.</param>
+internal sealed record JournalChange(string Call, long SentAt, long Delay);
+
+/// <summary>What is known of one nested call. A later entry with the same id replaces it.</summary>
+/// <param name="Id">A hash of the target, the caller, the fingerprint and the number of equal calls before it.</param>
+/// <param name="Change"><see langword="null"/> if the call has certainly changed nothing.</param>
+/// <param name="Reply">Its result or its refusal; <see langword="null"/> if it has neither.</param>
+internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply? Reply)
+{
+    /// <summary>About how many bytes it has in the store.</summary>
+    public int Bytes => 32 + (Change?.Call.Length ?? 0) + (Reply?.Json.Length ?? 0) + (Reply?.Error?.Length ?? 0);
+}
+
+/// <summary>The nested calls of all runs of one request or alarm, as the current run knows them (R20). It reads no clock and does no I/O.</summary>
+internal sealed class Journal
+{
+    /// <summary>The limit for the entries with their replies.</summary>
+    public const int MaxBytes = 8 * 1024 * 1024;
+
+    // An entry must fit into a segment of keys.
+    private const int MaxLookupBytes = 512 * 1024;
+
+    private readonly Dictionary<UInt128, JournalEntry> _entries = [];
+    private readonly HashSet<UInt128> _unrepeated = [];
+
+    // The outcomes since the last change. They must be stored only if another change follows, which may depend on them.
+    private readonly HashSet<UInt128> _recent = [];
+    private List<JournalEntry> _unsaved = [];
+    private long _bytes;
+    private long _lookupBytes;
+    private int _changes;
+
+    /// <param name="stored">The entries of the earlier runs, oldest first.</param>
+    public Journal(IEnumerable<JournalEntry> stored)
+    {
+        foreach (var entry in stored)
+        {
+            Set(entry);
+            _bytes += entry.Bytes;
+        }
+
+        foreach (var entry in _entries.Values.Where(entry => entry.Change is not null))
+        {
+            _unrepeated.Add(entry.Id);
+            LongestDelay = Math.Max(LongestDelay, entry.Change!.Delay);
+        }
+    }
+
+    /// <summary>Whether a call of any run may have taken effect, or still may.</summary>
+    public bool MayHaveEffects => _changes > 0;
+
+    /// <summary>Whether this run has learnt more about the changes than was stored before it.</summary>
+    public bool HasNews { get; private set; }
+
+    /// <summary>The greatest <see cref="JournalChange.Delay"/> of the earlier runs.</summary>
+    public long LongestDelay { get; }
+
+    /// <summary>A change of an earlier run that this run has not repeated; <see langword="null"/> if there is none.</summary>
+    public JournalChange? Unrepeated => _unrepeated.Count == 0 ? null : _entries[_unrepeated.First()].Change;
+
+    public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
+
+    /// <summary>Returns the recorded reply that a call gets; <see langword="null"/> if the call must be sent.</summary>
+    /// <remarks>A read or a refusal holds only while a change is still to be repeated. After that, nothing that has happened depends on it.</remarks>
+    public RoomReply? ReplyTo(UInt128 id) => _entries.GetValueOrDefault(id) switch
+    {
+        { Change: not null, Reply: { Status: RoomStatus.Done } result } => result,
+        { Reply: { } reply } when _unrepeated.Count > (_unrepeated.Contains(id) ? 1 : 0) => reply,
+        _ => null,
+    };
+
+    /// <summary>Notes that this run has made a call.</summary>
+    public void Repeat(UInt128 id) => _unrepeated.Remove(id);
+
+    /// <summary>Records a new call that is about to leave, together with the outcomes so far.</summary>
+    /// <returns>False if they do not fit.</returns>
+    public bool TryBegin(UInt128 id, JournalChange change)
+    {
+        var entry = new JournalEntry(id, change, Reply: null);
+        List<JournalEntry> added = [.. _recent.Where(other => other != id).Select(other => _entries[other]), entry];
+        var bytes = _bytes + added.Sum(each => (long)each.Bytes);
+        if (bytes > MaxBytes)
+            return false;
+        Set(entry);
+        _unsaved.AddRange(added);
+        _recent.Clear();
+        (_bytes, HasNews) = (bytes, true);
+        return true;
+    }
+
+    /// <summary>Records the outcome of a call.</summary>
+    public void End(JournalEntry entry)
+    {
+        HasNews |= ChangeOf(entry.Id) is not null && entry != _entries[entry.Id];
+        Set(entry);
+        _recent.Add(entry.Id);
+    }
+
+    /// <summary>Records a read of the store if it fits. A list can have any size, and must not keep its run from making changes.</summary>
+    public void EndLookup(UInt128 id, byte[] result)
+    {
+        var fits = result.Length <= MaxLookupBytes && _lookupBytes + result.Length <= MaxBytes / 2;
+        _lookupBytes += fits ? result.Length : 0;
+        End(new JournalEntry(id, Change: null, fits ? new RoomReply(Id: default, RoomStatus.Done, result) : null));
+    }
+
+    /// <summary>Returns the entries that must be stored before the recorded calls leave.</summary>
+    public List<JournalEntry> TakeUnsaved()
+    {
+        var taken = _unsaved;
+        _unsaved = [];
+        return taken;
+    }
+
+    /// <summary>Returns all that a retry needs, once this run has ended. That is nothing if no room has changed.</summary>
+    public List<JournalEntry> Summarize()
+    {
+        var needed = _entries.Values.Where(entry => MayHaveEffects && (entry.Change is not null || (entry.Reply is not null && !_recent.Contains(entry.Id))));
+
+        // The targets still have the replies that do not fit.
+        return needed.Sum(entry => (long)entry.Bytes) <= MaxBytes
+            ? [.. needed]
+            : [.. needed.Select(entry => _recent.Contains(entry.Id) ? entry with { Reply = null } : entry)];
+    }
+
+    private void Set(JournalEntry entry)
+    {
+        _changes += (entry.Change is null ? 0 : 1) - (ChangeOf(entry.Id) is null ? 0 : 1);
+        _entries[entry.Id] = entry;
+    }
+}

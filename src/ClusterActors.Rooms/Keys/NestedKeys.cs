@@ -1,0 +1,60 @@
+using ClusterActors.Rooms.Requests;
+
+namespace ClusterActors.Rooms.Keys;
+
+/// <summary>Derives the keys of one run's calls to rooms (R9). Version 0.17 derives the same ones, so a retry can run on either. Not thread-safe.</summary>
+internal sealed class NestedKeys
+{
+    // Stand for the fingerprints of the requests that have no call.
+    private const ulong Deletion = 1;
+    private const ulong Lookup = 2;
+
+    private readonly RoomKey _room;
+    private readonly CallKey _outer;
+    private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), (int Earlier, Task Reply)> _last = [];
+    private readonly List<Task> _replies;
+
+    /// <param name="room">The room that runs the outer call.</param>
+    /// <param name="outer">The key of the outer call.</param>
+    /// <param name="unanswered">The calls of the room's earlier turns that have no reply yet.</param>
+    public NestedKeys(RoomKey room, CallKey outer, List<Task> unanswered)
+    {
+        _room = room;
+        _replies = unanswered;
+
+        // An earlier turn has not awaited a call. If these overtake it, they must not make its target refuse it.
+        _outer = unanswered.Count > 0 && outer.Session is { } session ? outer with { Session = session with { Oldest = 0 } } : outer;
+    }
+
+    public List<Task> Unanswered() => _replies.FindAll(reply => !reply.IsCompleted);
+
+    /// <summary>Starts the next request with its key.</summary>
+    /// <param name="target">Its room.</param>
+    /// <param name="body">A call or a deletion; <see langword="null"/> for a read of the store.</param>
+    /// <param name="start">Gets the key, and the <see cref="JournalEntry.Id"/>.</param>
+    public Task<TReply> Start<TReply>(RoomKey target, RequestBody? body, Func<CallKey, UInt128, Task<TReply>> start)
+    {
+        var caller = body?.Caller ?? Caller.None;
+        var (fingerprint, values) = body is HandlerRequest { Call: var call }
+            ? (KeyHashes.FingerprintOf(call), KeyHashes.ValuesOf(call))
+            : (body is null ? Lookup : Deletion, null);
+
+        // Calls that differ only in the keys that the application has given are different calls.
+        var given = (ulong)(body?.Envelope?.Key?.Id ?? 0);
+        var alike = (target, caller, Fingerprint: fingerprint ^ given);
+        var sameValues = alike with { Fingerprint = (values ?? fingerprint) ^ given };
+        var (earlier, earlierByValue) = (CountEarlier(alike), CountEarlier(sameValues));
+        var key = KeyHashes.Nested(_outer, _room, caller, alike.Fingerprint, earlier);
+        if (values is not null || KeyHashes.MayVary(_outer))
+            key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, caller, sameValues.Fingerprint, earlierByValue));
+        var reply = start(key, KeyHashes.InJournal(target, key));
+        _last[alike] = (earlier, reply);
+        _last[sameValues] = (earlierByValue, reply);
+        _replies.Add(reply);
+        return reply;
+    }
+
+    // The same call after a failure is another try, and gets the same key.
+    private int CountEarlier((RoomKey, Caller, ulong) alike) =>
+        _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
+}
