@@ -30,6 +30,8 @@ public sealed class RoomUpgradeSpecs
                     await rooms.Get<RelayRoom>(next).CallAsync(new Add(call.Step + 1));
                 else
                     Send<RelayRoom>(next, new Note());
+                if (Random.Shared.NextDouble() < FAILURES)
+                    throw new IOException("The mail server does not reply.");
                 Save(State + 1);
                 return State;
             }
@@ -47,22 +49,45 @@ public sealed class RoomUpgradeSpecs
             {
                 try
                 {
-                    client.Send($"{words[0]} ok {await rooms.Get<RelayRoom>(words[1]).CallAsync(new Add(0))}");
+                    client.Send($"{words[0]} ok {await AddAsync(rooms.Get<RelayRoom>(words[1]))}");
                 }
                 catch (RoomException failure)
                 {
                     client.Send($"{words[0]} {(failure.MayHaveHappened ? "unknown" : "failed")} {failure.Message}");
                 }
             }
+
+            private static async Task<long> AddAsync(IRoomRef room)
+            {
+                for (var key = Guid.NewGuid().ToString(); ; await Task.Delay(100))
+                {
+                    try
+                    {
+                        return await (FAILURES > 0 ? room.CallOnceAsync(new Add(0), key) : room.CallAsync(new Add(0)));
+                    }
+                    catch (RoomException failure) when (failure.Message.Contains("mail server"))
+                    {
+                    }
+                }
+            }
         }
         """;
 
     [SkippableFact]
-    public async Task An_upgrade_loses_no_call_between_rooms_and_doubles_no_one_way_call()
+    public Task An_upgrade_loses_no_call_between_rooms_and_doubles_no_one_way_call() => ReplaceNodesAsync(failures: "0", [[]]);
+
+    [SkippableFact]
+    [Trait("Category", "Soak")]
+    public Task Calls_that_fail_and_are_retried_take_effect_once_through_an_upgrade_and_back() =>
+        ReplaceNodesAsync(failures: "0.3", [[], PreviousRelease.Outer]);
+
+    /// <param name="failures">How likely each room is to throw after its call to the next one, as C#.</param>
+    /// <param name="releases">The commands that replace all nodes, one after the other.</param>
+    private static async Task ReplaceNodesAsync(string failures, string[][] releases)
     {
         using var folder = new ScratchFolder();
         var libraries = Directory.GetFiles(Path.GetDirectoryName(PreviousRelease.Node)!, "ClusterActors.*.dll");
-        var handler = UserCode.Compile(Path.Combine(folder.Path, "Relay.dll"), Source, libraries);
+        var handler = UserCode.Compile(Path.Combine(folder.Path, "Relay.dll"), Source.Replace("FAILURES", failures, StringComparison.Ordinal), libraries);
         await using var fleet = new RoomFleet(["b1", "b2", "b3"], settings: $"worker.handler=\"RelayHandler, {handler}\"");
         foreach (var member in fleet.Members)
             member.Outer = PreviousRelease.Outer;
@@ -72,10 +97,10 @@ public sealed class RoomUpgradeSpecs
         await using (load)
         {
             await ServesAsync(fleet, load);
-            foreach (var member in fleet.Members)
+            foreach (var (release, member) in releases.SelectMany(_ => fleet.Members, (release, member) => (release, member)))
             {
                 await member.StopAsync();
-                member.Outer = [];
+                member.Outer = release;
                 await member.StartAsync();
                 await ServesAsync(fleet, load);
             }
