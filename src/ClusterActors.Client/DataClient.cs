@@ -8,12 +8,15 @@ namespace ClusterActors.Client;
 /// <summary>Reads, writes and watches one local store (PROTOCOL.md section 8).</summary>
 /// <remarks>
 /// The store is the <c>origin</c> that was passed to <see cref="FleetClient"/>, or else that of the allocated worker. Calls are
-/// thread-safe and may overlap. To order two calls, await the first. For the fleet store, use <see cref="FleetStoreClient"/>.
+/// thread-safe and may overlap. To order two calls, await the first. The worker must run the handler <c>data</c>.
+/// For the fleet store, use <see cref="FleetStoreClient"/>.
 /// </remarks>
 public sealed class DataClient : IAsyncDisposable
 {
     /// <summary>The maximum number of unread pushes. One more closes the connection.</summary>
     public const int MostPushes = 10_000;
+
+    private const DataStoreKind Store = DataStoreKind.Local;
 
     private readonly Channel<DataPush> _pushes = Channel.CreateBounded<DataPush>(MostPushes);
     private readonly DataPipeline _pipeline;
@@ -54,8 +57,8 @@ public sealed class DataClient : IAsyncDisposable
         CancellationToken cancellation = default)
     {
         var expires = Seconds(lifetime);
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin), cancellation)
-            .ConfigureAwait(false);
+        var reply = await AskAsync(
+            (writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, _origin, Store), cancellation).ConfigureAwait(false);
         return Written(reply);
     }
 
@@ -75,8 +78,8 @@ public sealed class DataClient : IAsyncDisposable
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin), cancellation, allowedCode: DataCode.NotFound)
-            .ConfigureAwait(false);
+        var reply = await AskAsync(
+            (writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, _origin, Store), cancellation, allowedCode: DataCode.NotFound).ConfigureAwait(false);
         return reply.IsOk ? new StoredEntry(reply.Value, VersionOf(reply)) : null;
     }
 
@@ -91,7 +94,7 @@ public sealed class DataClient : IAsyncDisposable
     {
         var condition = version is { } wanted ? EntryCondition.Of(wanted) : EntryCondition.Any;
         var reply = await AskAsync(
-            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin), cancellation, allowedCode: DataCode.NotFound)
+            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, _origin, Store), cancellation, allowedCode: DataCode.NotFound)
                 .ConfigureAwait(false);
         return reply.IsOk ? Written(reply) : null;
     }
@@ -106,7 +109,7 @@ public sealed class DataClient : IAsyncDisposable
     public async Task<KeyPage> ListAsync(
         string prefix = "", string after = "", int limit = DataLimits.DefaultListed, CancellationToken cancellation = default)
     {
-        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, limit, _origin), cancellation)
+        var reply = await AskAsync((writer, seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, limit, _origin, Store), cancellation)
             .ConfigureAwait(false);
         return new KeyPage(reply.Keys, reply.More);
     }
@@ -115,17 +118,17 @@ public sealed class DataClient : IAsyncDisposable
     /// <exception cref="DataRefusedException">There are too many watches, or the worker cannot serve the store now.</exception>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public Task WatchAsync(string key, CancellationToken cancellation = default) =>
-        AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, key, isPrefix: false, _origin), cancellation);
+        AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, key, isPrefix: false, _origin, Store), cancellation);
 
     /// <summary>Watches all keys with a prefix. Their changes arrive in <see cref="Pushes"/>.</summary>
     /// <inheritdoc cref="WatchAsync"/>
     public Task WatchPrefixAsync(string prefix, CancellationToken cancellation = default) =>
-        AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, prefix, isPrefix: true, _origin), cancellation);
+        AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, prefix, isPrefix: true, _origin, Store), cancellation);
 
     /// <summary>Removes all watches.</summary>
     /// <exception cref="ConnectionLostException">The connection has ended.</exception>
     public Task UnwatchAsync(CancellationToken cancellation = default) =>
-        AskAsync((writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, null, isPrefix: false, _origin), cancellation);
+        AskAsync((writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, null, isPrefix: false, _origin, Store), cancellation);
 
     /// <summary>Closes the connection.</summary>
     public ValueTask DisposeAsync() => _pipeline.DisposeAsync();

@@ -20,6 +20,7 @@ namespace ClusterActors.Client;
 public sealed class FleetStoreClient : IAsyncDisposable
 {
     private const int MaxBackoffMilliseconds = 64;
+    private const DataStoreKind Store = DataStoreKind.Fleet;
 
     private readonly StoreConnector _connector;
     private readonly TimeProvider _time;
@@ -34,7 +35,7 @@ public sealed class FleetStoreClient : IAsyncDisposable
     /// <returns>The entry, or <see langword="null"/> if the key does not exist or has expired.</returns>
     public async Task<StoredEntry?> GetAsync(string key, CancellationToken cancellation = default)
     {
-        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key), isWrite: false, cancellation)
+        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteGet(writer, seq, key, store: Store), isWrite: false, cancellation)
             .ConfigureAwait(false);
         return reply.Code == DataCode.NotFound ? null : new StoredEntry(Succeeded(reply).Value, VersionOf(reply));
     }
@@ -153,7 +154,8 @@ public sealed class FleetStoreClient : IAsyncDisposable
                 yield break;
         }
 
-        void WriteRequest(IBufferWriter<byte> writer, string seq) => DataRequestWriter.WriteList(writer, seq, prefix, after, DataLimits.MaxListed);
+        void WriteRequest(IBufferWriter<byte> writer, string seq) =>
+            DataRequestWriter.WriteList(writer, seq, prefix, after, DataLimits.MaxListed, store: Store);
     }
 
     /// <summary>Reports the changes to one key until you stop enumerating. The watch survives reconnects.</summary>
@@ -224,13 +226,14 @@ public sealed class FleetStoreClient : IAsyncDisposable
         if (value.Length > DataLimits.MaxValueBytes)
             throw new StoreRequestException(DataCode.TooLarge, $"The value has {value.Length} bytes. The limit is {DataLimits.MaxValueBytes}.");
         var expires = DataClient.Seconds(lifetime);
-        return _connector.AskAsync((writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires), isWrite: true, cancellation);
+        return _connector.AskAsync(
+            (writer, seq) => DataRequestWriter.WritePut(writer, seq, key, value.Span, condition, expires, store: Store), isWrite: true, cancellation);
     }
 
     private async Task<bool> RemoveAsync(string key, EntryCondition condition, CancellationToken cancellation)
     {
-        var reply = await _connector.AskAsync((writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition), isWrite: true, cancellation)
-            .ConfigureAwait(false);
+        var reply = await _connector.AskAsync(
+            (writer, seq) => DataRequestWriter.WriteRemove(writer, seq, key, condition, store: Store), isWrite: true, cancellation).ConfigureAwait(false);
         return reply.Code is not (DataCode.NotFound or DataCode.Conflict) && Succeeded(reply).IsOk;
     }
 }

@@ -32,8 +32,9 @@ internal sealed class StoreLink
         try
         {
             Volatile.Write(ref _watches, _watches.Add(watch));
-            return await Pipeline.AskAsync((writer, seq) => DataRequestWriter.WriteWatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), cancellation)
-                .ConfigureAwait(false);
+            return await Pipeline.AskAsync(
+                (writer, seq) => DataRequestWriter.WriteWatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix, store: DataStoreKind.Fleet),
+                cancellation).ConfigureAwait(false);
         }
         finally
         {
@@ -50,8 +51,8 @@ internal sealed class StoreLink
             Volatile.Write(ref _watches, _watches.Remove(watch));
             if (_watches.All(other => other.Target != watch.Target))
                 await Pipeline.AskAsync(
-                    (writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix), CancellationToken.None)
-                        .ConfigureAwait(false);
+                    (writer, seq) => DataRequestWriter.WriteUnwatch(writer, seq, watch.Target.Name, watch.Target.IsPrefix, store: DataStoreKind.Fleet),
+                    CancellationToken.None).ConfigureAwait(false);
         }
         catch (ConnectionLostException)
         {

@@ -491,7 +491,7 @@ class FleetStore {
       if (this.#closed) throw new FleetStoreError("unavailable", "The store was closed.");
       if (this.#calls.size >= FleetStore.#maxCalls) throw new FleetStoreError("unavailable", "Too many calls are in flight. Nothing was done.");
       const seq = String(++this.#seq);
-      const head = new TextEncoder().encode(Object.entries({ ...parameters, seq }).filter(([, given]) => given !== undefined)
+      const head = new TextEncoder().encode(Object.entries({ ...parameters, store: "fleet", seq }).filter(([, given]) => given !== undefined)
         .map(([name, given]) => `${name}=${encodeURIComponent(given)}`).join("&") + (value ? "\n" : ""));
       const message = new Uint8Array(head.length + (value?.length ?? 0));
       message.set(head);

@@ -33,14 +33,14 @@ public class DataClientSpecs
     public Task Entries_are_written_read_listed_and_removed() => PlayAsync(
         async connection =>
         {
-            await AnswerAsync(connection, "op=put&seq=1&key=a%26b&if=none&expires=60\nvalue & more", "ok=1&seq=1&version=1.1.17&acks=one");
-            await AnswerAsync(connection, "op=put&seq=2&key=k&if=1.1.17\n", "ok=1&seq=2&version=1.1.18&acks=most");
-            await AnswerAsync(connection, "op=get&seq=3&key=k", "ok=1&seq=3&version=1.1.17\nline\nline");
-            await AnswerAsync(connection, "op=get&seq=4&key=k", "ok=0&seq=4&code=not-found&msg=none");
-            await AnswerAsync(connection, "op=list&seq=5&prefix=a&limit=100", "ok=1&seq=5&keys=a,b%252Cc&count=2&more=1");
-            await AnswerAsync(connection, "op=list&seq=6&prefix=&after=b,c&limit=7", "ok=1&seq=6&keys=&count=0&more=0");
-            await AnswerAsync(connection, "op=remove&seq=7&key=k&if=1.1.17", "ok=1&seq=7&version=1.1.19&acks=local");
-            await AnswerAsync(connection, "op=remove&seq=8&key=k", "ok=0&seq=8&code=not-found&msg=none");
+            await AnswerAsync(connection, "op=put&seq=1&store=local&key=a%26b&if=none&expires=60\nvalue & more", "ok=1&seq=1&version=1.1.17&acks=one");
+            await AnswerAsync(connection, "op=put&seq=2&store=local&key=k&if=1.1.17\n", "ok=1&seq=2&version=1.1.18&acks=most");
+            await AnswerAsync(connection, "op=get&seq=3&store=local&key=k", "ok=1&seq=3&version=1.1.17\nline\nline");
+            await AnswerAsync(connection, "op=get&seq=4&store=local&key=k", "ok=0&seq=4&code=not-found&msg=none");
+            await AnswerAsync(connection, "op=list&seq=5&store=local&prefix=a&limit=100", "ok=1&seq=5&keys=a,b%252Cc&count=2&more=1");
+            await AnswerAsync(connection, "op=list&seq=6&store=local&prefix=&after=b,c&limit=7", "ok=1&seq=6&keys=&count=0&more=0");
+            await AnswerAsync(connection, "op=remove&seq=7&store=local&key=k&if=1.1.17", "ok=1&seq=7&version=1.1.19&acks=local");
+            await AnswerAsync(connection, "op=remove&seq=8&store=local&key=k", "ok=0&seq=8&code=not-found&msg=none");
             await connection.FinishAsync();
         },
         async data =>
@@ -92,7 +92,7 @@ public class DataClientSpecs
         async connection =>
         {
             for (var i = 1; i <= 3; i++)
-                Assert.Equal((0x82, $"op=get&seq={i}&key=k{i}"), await connection.ReadFrameAsync());
+                Assert.Equal((0x82, $"op=get&seq={i}&store=local&key=k{i}"), await connection.ReadFrameAsync());
             for (var i = 1; i <= 3; i++)
                 await connection.SendAsync(ScriptedConnection.Frame(0x82, Encoding.UTF8.GetBytes($"ok=1&seq={i}&version=1.1.{i}\n{i}")));
             await connection.FinishAsync();
@@ -107,11 +107,11 @@ public class DataClientSpecs
     public Task Pushes_are_received_between_replies() => PlayAsync(
         async connection =>
         {
-            await AnswerAsync(connection, "op=watch&seq=1&prefix=a/", "event=put&key=a/b&version=1.1.17\nx");
+            await AnswerAsync(connection, "op=watch&seq=1&store=local&prefix=a/", "event=put&key=a/b&version=1.1.17\nx");
             await connection.SendTextAsync("ok=1&seq=1");
             await connection.SendTextAsync("event=expire&key=a/b&version=1.1.18");
-            await AnswerAsync(connection, "op=watch&seq=2&key=k", "ok=1&seq=2");
-            await AnswerAsync(connection, "op=unwatch&seq=3", "ok=1&seq=3");
+            await AnswerAsync(connection, "op=watch&seq=2&store=local&key=k", "ok=1&seq=2");
+            await AnswerAsync(connection, "op=unwatch&seq=3&store=local", "ok=1&seq=3");
             await connection.FinishAsync();
         },
         async data =>
@@ -129,8 +129,8 @@ public class DataClientSpecs
     public Task A_refused_request_throws_with_its_code_and_reason() => PlayAsync(
         async connection =>
         {
-            await AnswerAsync(connection, "op=put&seq=1&key=k&if=none\nv", "ok=0&seq=1&code=conflict&version=1.1.17&msg=it is there");
-            await AnswerAsync(connection, "op=get&seq=2&key=k", "ok=0&seq=2&code=not-ready&msg=wait a moment.");
+            await AnswerAsync(connection, "op=put&seq=1&store=local&key=k&if=none\nv", "ok=0&seq=1&code=conflict&version=1.1.17&msg=it is there");
+            await AnswerAsync(connection, "op=get&seq=2&store=local&key=k", "ok=0&seq=2&code=not-ready&msg=wait a moment.");
             await connection.FinishAsync();
         },
         async data =>
@@ -146,8 +146,8 @@ public class DataClientSpecs
     public Task Pending_and_later_calls_fail_when_the_worker_closes_the_connection() => PlayAsync(
         async connection =>
         {
-            Assert.Equal((0x82, "op=get&seq=1&key=a"), await connection.ReadFrameAsync());
-            Assert.Equal((0x82, "op=get&seq=2&key=b"), await connection.ReadFrameAsync());
+            Assert.Equal((0x82, "op=get&seq=1&store=local&key=a"), await connection.ReadFrameAsync());
+            Assert.Equal((0x82, "op=get&seq=2&store=local&key=b"), await connection.ReadFrameAsync());
             await connection.SendAsync([0x88, 0x09, 0x03, 0xe9, .. "restart"u8]);
             await connection.ReadToEndAsync();
         },

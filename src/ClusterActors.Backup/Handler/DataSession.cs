@@ -13,18 +13,22 @@ namespace ClusterActors.Backup.Handler;
 /// </summary>
 internal sealed class DataSession(IClient client, ServedData data)
 {
+    private static readonly DataFailure NoFleetStore = new(
+        DataCode.BadRequest, "the request is for the fleet store, but this worker serves only local stores; set worker.handler = store on the workers");
+
     private readonly List<PendingWrite> _pending = [];
     private readonly Dictionary<WatchTable, ClientWatches> _watches = [];
 
     public void Handle(in ClientMessage message)
     {
         using var request = DataRequest.Read(message.Kind == MessageKind.Binary, message.Payload);
-        if (request.Failure is null && request.Operation is DataOperation.Put or DataOperation.Remove)
+        var failure = request.Failure ?? (request.Store == DataStoreKind.Fleet ? NoFleetStore : (DataFailure?)null);
+        if (failure is null && request.Operation is DataOperation.Put or DataOperation.Remove)
             Write(request, message.Kind);
-        else if (_pending.Count > 0 || (request.Failure is null && !client.MayBlock))
+        else if (_pending.Count > 0 || (failure is null && !client.MayBlock))
             client.Postpone();
         else
-            SendReply(request, message.Kind);
+            SendReply(request, failure, message.Kind);
     }
 
     /// <summary>Sends the replies once all pending writes have completed.</summary>
@@ -74,10 +78,10 @@ internal sealed class DataSession(IClient client, ServedData data)
         }
     }
 
-    private void SendReply(in DataRequest request, MessageKind kind)
+    private void SendReply(in DataRequest request, DataFailure? refusal, MessageKind kind)
     {
         var reply = ReplyBuffer.Rent();
-        if (request.Failure is { } failure)
+        if (refusal is { } failure)
             DataReplyWriter.WriteFailed(reply, request.Mark, failure.Code, failure.Msg);
         else if (request.Operation == DataOperation.Get)
             kind = Get(request, kind, reply);

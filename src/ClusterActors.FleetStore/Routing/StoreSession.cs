@@ -19,6 +19,11 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     // Each get may return 1 MiB, and their replies together must fit the default connection.outputLimit.
     private const int MaxPendingGets = 3;
 
+    private static readonly DataFailure NoLocalStore = new(
+        DataCode.BadRequest,
+        "the request is for a local store, but this worker serves the fleet store, which has no origins; "
+            + "use a client of the fleet store, or set worker.handler = data on the workers");
+
     private readonly List<ClientCall> _pending = [];
     private Dictionary<ReadOnlyMemory<byte>, ClientCall>? _lastByKey;
 
@@ -107,7 +112,7 @@ internal sealed class StoreSession(IClient client, StoreRouter router) : IStoreW
     public void Ended(string reason) => client.Close(reason);
 
     private static DataFailure? ValidateRequest(in DataRequest request) =>
-        request.Origin is not null ? new DataFailure(DataCode.BadRequest, "the fleet store has no origins; omit origin, or use a worker with handler data")
+        request.Store == DataStoreKind.Local ? NoLocalStore
         : ReservedKeys.Contains(request.Key) ? new DataFailure(DataCode.BadRequest, $"{ReservedKeys.Rule}; choose another key")
         : null;
 

@@ -24,6 +24,9 @@ internal ref struct DataRequest
     /// <summary>The local store, named by its worker's node id; <see langword="null"/> for the receiver's own store.</summary>
     public string? Origin { get; private set; }
 
+    /// <summary>The kind of store that the client means. Only a local store has an <see cref="Origin"/>.</summary>
+    public DataStoreKind Store { get; private set; }
+
     /// <summary>Put, get, remove: the key. Watch, unwatch: the key, when <see cref="HasKey"/>.</summary>
     public ReadOnlySpan<byte> Key { get; private set; }
 
@@ -133,6 +136,20 @@ internal ref struct DataRequest
             TakeParameters(given, isBinary, body, room);
         if (given.Origin.IsGiven)
             TakeOrigin(given.Origin.Bytes);
+        if (given.Store.IsGiven)
+            TakeStore(given.Store.Bytes);
+    }
+
+    private void TakeStore(ReadOnlySpan<byte> store)
+    {
+        if (store.SequenceEqual("local"u8))
+            Store = DataStoreKind.Local;
+        else if (!store.SequenceEqual("fleet"u8))
+            Fail($"store {Wording.Quote(store)} must be fleet or local");
+        else if (Origin is not null)
+            Fail("the fleet store has no origins; omit origin or store");
+        else
+            Store = DataStoreKind.Fleet;
     }
 
     private void TakeOrigin(ReadOnlySpan<byte> origin)
@@ -140,6 +157,7 @@ internal ref struct DataRequest
         Origin = PercentCoding.DecodeName(origin);
         if (Origin is null)
             Fail($"origin {Wording.Quote(origin)} must be a node id: {CommandRequest.NameForm}");
+        Store = DataStoreKind.Local;
     }
 
     private void TakeParameters(in DataParameters given, bool isBinary, OptionalBytes body, int room)
@@ -284,6 +302,19 @@ internal enum DataOperation
 
     /// <summary>Unsubscribe from changes.</summary>
     Unwatch,
+}
+
+/// <summary>The kind of store that a data request means (PROTOCOL.md section 8, parameter <c>store</c>).</summary>
+internal enum DataStoreKind
+{
+    /// <summary>Whichever the worker serves.</summary>
+    Any,
+
+    /// <summary>The fleet store, which the handler <c>store</c> serves.</summary>
+    Fleet,
+
+    /// <summary>A worker's local store, which the handler <c>data</c> serves.</summary>
+    Local,
 }
 
 /// <summary>The precondition of a write (PROTOCOL.md section 8, parameter <c>if</c>). The default is unconditional.</summary>

@@ -17,6 +17,7 @@ internal static class DataRequestWriter
     /// <param name="condition">The precondition.</param>
     /// <param name="expires">The time to live in seconds; 0 for no expiry.</param>
     /// <param name="origin">The local store, as in every request; <see langword="null"/> for the receiver's own.</param>
+    /// <param name="store">The kind of store, as in every request.</param>
     public static void WritePut(
         IBufferWriter<byte> writer,
         string? seq,
@@ -24,9 +25,10 @@ internal static class DataRequestWriter
         ReadOnlySpan<byte> value,
         EntryCondition condition = default,
         int expires = 0,
-        string? origin = null)
+        string? origin = null,
+        DataStoreKind store = default)
     {
-        var parameters = Begin(writer, DataOperation.Put, seq, origin);
+        var parameters = Begin(writer, DataOperation.Put, seq, origin, store);
         parameters.Add("key"u8, key);
         WriteCondition(ref parameters, condition);
         if (expires != 0)
@@ -36,13 +38,14 @@ internal static class DataRequestWriter
     }
 
     /// <summary>Reads an entry.</summary>
-    public static void WriteGet(IBufferWriter<byte> writer, string? seq, string key, string? origin = null) =>
-        Begin(writer, DataOperation.Get, seq, origin).Add("key"u8, key);
+    public static void WriteGet(IBufferWriter<byte> writer, string? seq, string key, string? origin = null, DataStoreKind store = default) =>
+        Begin(writer, DataOperation.Get, seq, origin, store).Add("key"u8, key);
 
     /// <summary>Removes an entry.</summary>
-    public static void WriteRemove(IBufferWriter<byte> writer, string? seq, string key, EntryCondition condition = default, string? origin = null)
+    public static void WriteRemove(
+        IBufferWriter<byte> writer, string? seq, string key, EntryCondition condition = default, string? origin = null, DataStoreKind store = default)
     {
-        var parameters = Begin(writer, DataOperation.Remove, seq, origin);
+        var parameters = Begin(writer, DataOperation.Remove, seq, origin, store);
         parameters.Add("key"u8, key);
         WriteCondition(ref parameters, condition);
     }
@@ -54,9 +57,11 @@ internal static class DataRequestWriter
     /// <param name="after">List only keys after this one; empty for the first page.</param>
     /// <param name="limit">The maximum number of keys, 1-1,000.</param>
     /// <param name="origin">The local store.</param>
-    public static void WriteList(IBufferWriter<byte> writer, string? seq, string prefix, string after, int limit, string? origin = null)
+    /// <param name="store">The kind of store.</param>
+    public static void WriteList(
+        IBufferWriter<byte> writer, string? seq, string prefix, string after, int limit, string? origin = null, DataStoreKind store = default)
     {
-        var parameters = Begin(writer, DataOperation.List, seq, origin);
+        var parameters = Begin(writer, DataOperation.List, seq, origin, store);
         parameters.Add("prefix"u8, prefix);
         if (after.Length > 0)
             parameters.Add("after"u8, after);
@@ -64,24 +69,30 @@ internal static class DataRequestWriter
     }
 
     /// <summary>Watches a key, or every key that begins with a prefix.</summary>
-    public static void WriteWatch(IBufferWriter<byte> writer, string? seq, string name, bool isPrefix, string? origin = null) =>
-        Begin(writer, DataOperation.Watch, seq, origin).Add(isPrefix ? "prefix"u8 : "key"u8, name);
+    public static void WriteWatch(
+        IBufferWriter<byte> writer, string? seq, string name, bool isPrefix, string? origin = null, DataStoreKind store = default) =>
+        Begin(writer, DataOperation.Watch, seq, origin, store).Add(isPrefix ? "prefix"u8 : "key"u8, name);
 
     /// <summary>Cancels one watch, or all watches if the name is <see langword="null"/>.</summary>
-    public static void WriteUnwatch(IBufferWriter<byte> writer, string? seq, string? name, bool isPrefix, string? origin = null)
+    public static void WriteUnwatch(
+        IBufferWriter<byte> writer, string? seq, string? name, bool isPrefix, string? origin = null, DataStoreKind store = default)
     {
-        var parameters = Begin(writer, DataOperation.Unwatch, seq, origin);
+        var parameters = Begin(writer, DataOperation.Unwatch, seq, origin, store);
         if (name is not null)
             parameters.Add(isPrefix ? "prefix"u8 : "key"u8, name);
     }
 
-    private static ParameterWriter Begin(IBufferWriter<byte> writer, DataOperation operation, string? seq, string? origin)
+    private static ParameterWriter Begin(IBufferWriter<byte> writer, DataOperation operation, string? seq, string? origin, DataStoreKind store)
     {
         ArgumentNullException.ThrowIfNull(writer);
         var parameters = new ParameterWriter(writer);
         parameters.Add("op"u8, DataWireNames.Of(operation));
         parameters.AddIfAny("seq"u8, seq);
         parameters.AddIfAny("origin"u8, origin);
+
+        // An origin implies a local store.
+        if (origin is null)
+            parameters.AddIfAny("store"u8, DataWireNames.Of(store));
         return parameters;
     }
 

@@ -27,6 +27,13 @@ internal static class DataWireNames
         _ => "unwatch",
     };
 
+    public static string? Of(DataStoreKind store) => store switch
+    {
+        DataStoreKind.Fleet => "fleet",
+        DataStoreKind.Local => "local",
+        _ => null,
+    };
+
     public static ReadOnlySpan<byte> Of(AckLevel level) => level switch
     {
         AckLevel.Local => "local"u8,
@@ -55,6 +62,7 @@ internal ref struct DataParameters
     public OptionalBytes After;
     public OptionalBytes Limit;
     public OptionalBytes Origin;
+    public OptionalBytes Store;
 
     /// <summary>Stores one parameter; an unknown one is ignored.</summary>
     public void Take(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
@@ -81,6 +89,9 @@ internal ref struct DataParameters
                 break;
             case 5 when name.SequenceEqual("after"u8):
                 After = new OptionalBytes(value);
+                break;
+            case 5 when name.SequenceEqual("store"u8):
+                Store = new OptionalBytes(value);
                 break;
             case 6 when name.SequenceEqual("prefix"u8):
                 Prefix = new OptionalBytes(value);

@@ -37,15 +37,37 @@ public class FleetStoreClientSpecs
         Assert.Equal("3", await fleet.Workers.First(worker => worker.IsRunning).Store.GetTextAsync("a"));
     }
 
+    [Theory]
+    [InlineData("data", "set worker.handler = store")]
+    [InlineData("store", "set worker.handler = data")]
+    public async Task The_handler_of_the_other_store_refuses_a_client_and_names_the_setting(string handler, string advice)
+    {
+        await using var fleet = await TestFleet.StartAsync(workers: 1, $"worker.handler={handler}");
+        await using var managers = new ManagerClient([new ServerAddress("127.0.0.1", fleet.ManagerPort)]);
+        var client = new FleetClient(managers);
+        await using var data = new DataClient(await client.ConnectAsync());
+        await using var store = client.OpenStore(Eventually.Limit);
+        Func<Task>[] calls = handler == "store"
+            ? [() => data.PutAsync("k", "v"), () => data.GetAsync("k"), () => data.RemoveAsync("k"), () => data.ListAsync(), () => data.WatchAsync("k")]
+            :
+            [
+                () => store.PutAsync("k", "v"), () => store.GetAsync("k"), () => store.RemoveAsync("k"),
+                async () => await store.ListAsync().ToListAsync(), async () => await store.WatchAsync("k").FirstAsync(),
+            ];
+
+        foreach (var call in calls)
+            Assert.Contains(advice, (await Assert.ThrowsAnyAsync<FleetException>(call)).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_write_whose_connection_is_lost_may_have_happened()
     {
         await using var worker = ScriptedServer.Start(async connection =>
         {
             await connection.AcceptAsync();
-            Assert.Equal((0x82, "op=put&seq=1&key=k\nv"), await connection.ReadFrameAsync());
+            Assert.Equal((0x82, "op=put&seq=1&store=fleet&key=k\nv"), await connection.ReadFrameAsync());
             await connection.SendTextAsync("ok=0&seq=1&code=unavailable&msg=later");
-            Assert.Equal((0x82, "op=put&seq=2&key=k\nv"), await connection.ReadFrameAsync());
+            Assert.Equal((0x82, "op=put&seq=2&store=fleet&key=k\nv"), await connection.ReadFrameAsync());
         });
         await using var manager = ScriptedServer.Start(connection => Managers.AllocateUntilClosed(connection, worker.Address));
         await using var managers = new ManagerClient([manager.Address]);

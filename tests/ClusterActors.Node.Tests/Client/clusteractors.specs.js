@@ -71,13 +71,13 @@ const specs = {
     store.watch({ prefix: "a" }, change => changes.push(`${change.event} ${change.key} ${change.text ?? ""}`));
     const write = store.put("a&b", "v", { ifVersion: null }).catch(error => error), read = store.get("k");
     await world.pass(0);
-    assert.deepEqual(sent(), ["op=watch&prefix=a&seq=1", "op=put&key=a%26b&if=none&seq=2\nv", "op=get&key=k&seq=3"]);
+    assert.deepEqual(sent(), ["op=watch&prefix=a&store=fleet&seq=1", "op=put&key=a%26b&if=none&store=fleet&seq=2\nv", "op=get&key=k&store=fleet&seq=3"]);
     say("ok=1&seq=1");
     say("event=put&key=ab&version=1.1.1\nx");
     world.sockets.at(-1).drop();
     await world.pass(5);
     assert.equal((await write).mayHaveHappened, true);
-    assert.deepEqual(sent(), ["op=get&key=k&seq=3", "op=watch&prefix=a&seq=4"]);
+    assert.deepEqual(sent(), ["op=get&key=k&store=fleet&seq=3", "op=watch&prefix=a&store=fleet&seq=4"]);
     say("ok=1&seq=3&version=1.1.2\nline\nline");
     say("ok=1&seq=4");
     say("event=reset&prefix=a");

@@ -52,6 +52,8 @@ public class DataRequestSpecs
     [InlineData("", "bad-request: the message is empty")]
     [InlineData("key=K&seq=5", "bad-request seq=5: there is no op; it must be one of put, get, remove, list, watch, unwatch")]
     [InlineData("op=Get&key=K&seq=5", "unknown-action seq=5: op 'Get' is not known here; it must be one of put,")]
+    [InlineData("op=get&key=K&store=both", "bad-request: store 'both' must be fleet or local")]
+    [InlineData("op=get&key=K&store=fleet&origin=w-1", "bad-request: the fleet store has no origins")]
     [InlineData("op=get&seq=5", "bad-request seq=5: get needs key")]
     [InlineData("op=get&key=", "bad-request: key '' must be 1-1024 bytes of UTF-8")]
     [InlineData("op=get&key=%ff&seq=5", "bad-request seq=5: key '%ff' must be UTF-8")]
