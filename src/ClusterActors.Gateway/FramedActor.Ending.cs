@@ -81,7 +81,7 @@ internal abstract partial class FramedActor
         DeadlineReason.Pong => State.OnPongLate(IsReading, DescribeSilence(_idleTimeout!.Value)),
         DeadlineReason.ProbePong => State.OnProbePongLate(IsPingQueued(), IsReading, DescribeSilence(Connection.IdleTime)),
         DeadlineReason.TcpProbe => State.OnTcpProbeEnded(Connection.Probe.IsSilentFor(IdleConnectionProbe.ProbeTimeout), DescribeSilence(Connection.IdleTime)),
-        DeadlineReason.CloseLimit => State.OnCloseLate(),
+        DeadlineReason.CloseLimit => State.OnCloseLate(Facts),
         DeadlineReason.CloseFrameSearch => State.OnSearched(HasUnreadCloseFrame(), Facts),
         DeadlineReason.CallGrace => State.OnCallLate(Facts),
         _ => new EndStep(State, null, []),
@@ -152,6 +152,8 @@ internal abstract partial class FramedActor
         var request = State.Request;
         if (!IsOpen)
             OnOpeningRefused(late: false, request!.Reason);
+        else if (State.FailsPeerClose(Facts))
+            FrameWriter.WriteClose(Connection.Output, CloseCode.InternalError, "the server has not handled all messages");
         else if (State.PeerCode is not { } code)
             FrameWriter.WriteClose(Connection.Output, request!.Code, request.Reason);
         else if (code == CloseCode.None)

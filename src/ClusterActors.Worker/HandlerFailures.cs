@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Akka.Event;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Worker.Clients;
 
 namespace ClusterActors.Worker;
@@ -23,6 +24,9 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
     /// <summary>Set if the handler's service container could not be built.</summary>
     public FailedServices? FailedServices { get; init; }
 
+    /// <summary>Learns of last calls that fail while the node stops.</summary>
+    public StopProgress? Stop { get; init; }
+
     /// <summary>Handler failures since the start, by exception type.</summary>
     public ImmutableDictionary<string, long> ByType => Volatile.Read(ref _byType);
 
@@ -38,6 +42,13 @@ internal sealed class HandlerFailures(ILoggingAdapter log, string handler)
     public void DisconnectedClient(Exception failure, long client) => log.Error(
         failure, "The handler failed after client {Client} disconnected ({Handler}, failure {Count} since the start)",
         client, handler, CountOne(failure));
+
+    /// <summary>Records a failure of the call that reports a disconnect, in which handlers save their client's state.</summary>
+    public void LastCall(Exception failure, long client)
+    {
+        DisconnectedClient(failure, client);
+        Stop?.NoteLoss("the handler's last call for a client has failed");
+    }
 
     /// <summary>A scoped service failed when it was disposed after a call.</summary>
     public void Disposal(Exception failure, long client) => log.Error(

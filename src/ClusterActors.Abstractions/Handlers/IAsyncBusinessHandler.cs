@@ -39,8 +39,10 @@ public interface IAsyncBusinessHandler : IBusinessHandler
     /// <summary>Called for each message from a client.</summary>
     /// <remarks>
     /// Each call starts with an empty execution context. When either side closes the connection, a running call gets 2 seconds. Messages
-    /// before a client's close frame are still handled. Waiting messages are skipped, logged and counted after a cancellation, an exception
-    /// or a close by the server.
+    /// before a client's close frame are still handled, and their calls share <c>fleetStore.timeout</c> on top, which outlasts a failover.
+    /// If one still fails or is cancelled, the client gets close code 1011. A stream gets neither the extra time nor that code: it is a call
+    /// that waits in <see cref="IClient.WaitToSendAsync"/>, or has sent to its client at least three times over a second or more.
+    /// Waiting messages are skipped, logged and counted after a cancellation, an exception or a close by the server.
     /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="message">The message. It is valid until the call completes.</param>

@@ -43,8 +43,9 @@ public interface IBusinessHost
     bool SendToAll(string text) => SendToAll(MessageKind.Text, Encoding.UTF8.GetBytes(text));
 
     /// <summary>
-    /// Sends a message to every client of every worker. Each worker gets the messages of this one once and in order, or its
-    /// handler gets <see cref="IBusinessHandler.OnMessageGap"/>. While other workers lag, reading from the calling client pauses.
+    /// Sends a message to every client of every worker. Each worker gets the messages of this one once and in order, or it
+    /// closes the clients that have missed one and calls <see cref="IBusinessHandler.OnMessageGap"/>. While other workers lag, reading from
+    /// the calling client pauses.
     /// </summary>
     /// <returns>False if too much is in flight. No client gets the message then; see <see cref="SendToFleetAsync"/>.</returns>
     bool SendToFleet(ExchangeMessage message);

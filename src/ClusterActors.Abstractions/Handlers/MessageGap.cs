@@ -19,7 +19,7 @@ public sealed record MessageGap
 
     /// <summary>
     /// Whether messages of <see cref="IBusinessHost.TellWorkers"/> or <see cref="IBusinessHost.SendToFleet"/> are missing.
-    /// No client is disconnected for these.
+    /// The clients that have missed a message of <see cref="IBusinessHost.SendToFleet"/> are disconnected like members of a group.
     /// </summary>
     public bool Broadcasts { get; init; }
 }

@@ -161,6 +161,9 @@ public sealed record DataWrite(
 
     /// <summary>How much of the reserve a put may use on a full disk.</summary>
     internal ReserveUse Reserve { get; init; }
+
+    /// <summary>Whether a primary that has lost its replicas appends the put to its log anyway, because its worker is stopping.</summary>
+    internal bool IsLastChance { get; init; }
 }
 
 /// <summary>An addition to a counter. The primary fills in the result before it notifies the waiter.</summary>

@@ -192,6 +192,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
             return Task.CompletedTask;
         _running = NodeContext.Of(System);
         _running.Get<StoreRouter>().StartEndsAt = TimeSpan.Zero;
+        StopProgress.Of(System).SetsExitCode = _mode is not HostMode.Application { IsInTest: true };
 
         // A signal cancels this token before the host calls any service.
         _stopping.Register(HandOver);

@@ -119,7 +119,11 @@ internal sealed class LeaveActor(
         Await(finished, TimeLeft(AfterCalls), () =>
         {
             if (worker.Calls.Unfinished is > 0 and var count)
+            {
                 Log.Warning("The handler's last calls for {Count} clients did not complete in time and are cut off by the shutdown", count);
+                _progress.NoteLoss($"the handler's last calls for {count} clients did not complete");
+            }
+
             Await(worker.FlushCallsAsync(), Shorter(FirstFlushLimit, TimeLeft(AfterFlush) / 2), AwaitCallsOfPeers);
         });
     }

@@ -27,8 +27,15 @@ internal sealed class StopProgress
 {
     private readonly Lazy<long> _began = new(Stopwatch.GetTimestamp);
     private volatile StopStep _step = StopStep.Calling;
+    private string? _loss;
 
     public TimeSpan Elapsed => Stopwatch.GetElapsedTime(_began.Value);
+
+    /// <summary>The first reason why the stop may have lost work of the application; null if there is none.</summary>
+    public string? Loss => Volatile.Read(ref _loss);
+
+    /// <summary>Whether a loss sets the exit code of the process. The program has its own exit codes, and a test outlives its nodes.</summary>
+    public bool SetsExitCode { get; set; }
 
     public static StopProgress Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new StopProgress());
 
@@ -36,6 +43,13 @@ internal sealed class StopProgress
     public void Begin() => _ = _began.Value;
 
     public void Reach(StopStep step) => _step = step;
+
+    /// <summary>Makes the stop a failure. Before the stop has begun, it does nothing.</summary>
+    public void NoteLoss(string reason)
+    {
+        if (_began.IsValueCreated && Interlocked.CompareExchange(ref _loss, reason, null) is null && SetsExitCode && Environment.ExitCode == 0)
+            Environment.ExitCode = 1;
+    }
 
     public StopStep Describe(bool hasClients) => _began.IsValueCreated ? _step : hasClients ? StopStep.Serving : StopStep.Idle;
 }

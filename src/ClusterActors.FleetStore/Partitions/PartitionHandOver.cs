@@ -36,7 +36,7 @@ internal sealed class PartitionHandOver(PartitionsOptions options, Action done, 
             : null;
         if (reason is null)
             return true;
-        _isDone = true;
+        _isDone = options.Partitions.HasEndedHandOver = true;
 
         // The last voter has no leader to ask, but the others have already left their partitions to it.
         var isLast = reason == NoOtherWorker || (reason == problem && options.Partitions.Table.Rows.All(row => row.Primary == node));

@@ -46,6 +46,13 @@ internal sealed class PartitionStores(string node, TimeProvider clock)
         set => _hasHeld = value;
     }
 
+    /// <summary>Whether this worker stops with the partitions that it has now, because its hand-over has ended.</summary>
+    public bool HasEndedHandOver
+    {
+        get => Volatile.Read(ref field);
+        set => Volatile.Write(ref field, value);
+    }
+
     /// <summary>The free bytes on the disk when the engine last measured them.</summary>
     public long FreeBytes
     {

@@ -90,6 +90,9 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
     private int _running;
     private bool _hasEndedWrites;
 
+    /// <summary>Whether the caller is this worker's own router.</summary>
+    public bool IsLocal { get; init; }
+
     private PartitionStores Partitions => partitions;
 
     /// <summary>Bytes of responses that the caller has not received yet.</summary>
@@ -210,10 +213,15 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             return StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} is overloaded");
 
         // A write to a primary without its lease could only end with an unknown outcome.
-        if (partitions[request.Partition].ReadRefusal is { } refusal)
+        if (!IsLastChance(request) && partitions[request.Partition].ReadRefusal is { } refusal)
             return Refusal(request, refusal);
         return _hasEndedWrites && IsWrite(request) ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} is stopping") : null;
     }
+
+    // This worker ends before it could repeat the write elsewhere, so an unknown outcome is better than a certain loss (rule B20).
+    private bool IsLastChance(StoreRequest request) =>
+        IsLocal && partitions.HasEndedHandOver && request is { Operation: StoreOperation.Put, Condition.IsAny: true }
+        && !ReservedKeys.Contains(request.Key.Span);
 
     private StoreResponse Refusal(StoreRequest request, DataRefusal refusal)
     {
@@ -252,6 +260,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
             isAdd ? EntryCondition.Any : request.Condition,
             request.LifetimeMs == 0 ? null : TimeSpan.FromMilliseconds(request.LifetimeMs))
         {
+            IsLastChance = IsLastChance(request),
             Increment = isAdd ? new Increment(request.Number) : null,
             Reserve = request is { Operation: StoreOperation.Put, Number: (long)ReserveUse.Half or (long)ReserveUse.Full }
                 ? (ReserveUse)request.Number

@@ -4,6 +4,7 @@ using Akka.Actor;
 using Akka.Event;
 using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
+using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Logs;
 using ClusterActors.FleetStore.Partitions;
 using ClusterActors.FleetStore.Placement;
@@ -43,6 +44,7 @@ internal sealed class StoreRouterActor : PartActor
     // After a planned move, the old primary still answers its last writes. After a failover, it has long been silent.
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(3);
 
+    private readonly StopProgress _stop = StopProgress.Of(Context.System);
     private readonly StoreRouter _router;
     private readonly WatchRegistry _watches;
     private readonly Dictionary<string, StorePeer> _peers = [];
@@ -63,7 +65,7 @@ internal sealed class StoreRouterActor : PartActor
     public StoreRouterActor(StoreRouter router)
     {
         _router = router;
-        _local = new PartitionEndpoint(router.Partitions, Self);
+        _local = new PartitionEndpoint(router.Partitions, Self) { IsLocal = true };
         _watches = new WatchRegistry(router, Route, Notify);
         _peers[router.Partitions.Node] = new StorePeer(router.Partitions.Node, _local);
     }
@@ -79,9 +81,9 @@ internal sealed class StoreRouterActor : PartActor
     {
         _router.Close(Stopping);
         foreach (var call in _waiting)
-            _router.Fail(call, StoreStatus.Unavailable, Stopping);
+            Fail(call, StoreStatus.Unavailable, Stopping);
         foreach (var call in _peers.Values.SelectMany(peer => peer.Reset()))
-            _router.Fail(call, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, Stopping);
+            Fail(call, call.IsWrite ? StoreStatus.Unknown : StoreStatus.Unavailable, Stopping);
         _watches.End(Stopping);
         _local.Dispose();
     }
@@ -281,6 +283,14 @@ internal sealed class StoreRouterActor : PartActor
     private void GiveUp(StoreCall call, StoreStatus status, string reason)
     {
         LogThrottle.Of(Context.System).Log(Log, LogLevel.WarningLevel, $"store {status}", "A call to the fleet store has failed: {Reason}", reason);
+        Fail(call, status, reason);
+    }
+
+    private void Fail(StoreCall call, StoreStatus status, string reason)
+    {
+        // Rooms, operators and the clients of the handler store learn of a failure, and outlive this node.
+        if (call is AwaitedCall { IsWrite: true, IsRelayed: false, IsAbandoned: false } && !ReservedKeys.Contains(call.Request.Key.Span))
+            _stop.NoteLoss("a write to the fleet store was not confirmed");
         _router.Fail(call, status, reason);
     }
 

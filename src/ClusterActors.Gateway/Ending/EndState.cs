@@ -22,6 +22,7 @@ namespace ClusterActors.Gateway.Ending;
 /// Only a worker's clients reach Gone. Closing is a stage of the transport, which has its own deadline. It also follows a refused handshake,
 /// a missed ping and the end of the input. Until then a connection has at most one deadline, and <see cref="Deadline"/> names its reason.
 /// A connection that is not open has no deadline only in Draining, or while it waits for a call that it has cancelled.
+/// After a client's close frame, its calls share the time of a failover on top of their grace periods, unless the running one is a stream.
 /// A link also sets deadlines for its own requests, which this state does not know.
 /// </remarks>
 internal sealed record EndState
@@ -74,6 +75,12 @@ internal sealed record EndState
     /// <summary>Whether a search of the unread input has found no close frame.</summary>
     private bool LacksCloseFrame { get; init; }
 
+    /// <summary>How much of <see cref="EndFacts.FailoverTime"/> the calls have been granted.</summary>
+    private TimeSpan Overtime { get; init; }
+
+    /// <summary>Whether the reply to the peer's close frame must report an error instead of repeating its code.</summary>
+    public bool FailsPeerClose(EndFacts facts) => HasPeerClosed && facts.OwesMessages;
+
     public EndStep OnStarted(TimeSpan handshakeTimeout) => Wait(handshakeTimeout);
 
     public EndStep OnOpened() => (this with { Phase = IsCloseRequested ? EndPhase.Draining : EndPhase.Open }).Shared().Do(EndEffect.CancelDeadline);
@@ -105,7 +112,10 @@ internal sealed record EndState
         return Limit(isLimited ? Grace : null, EndEffect.PauseReading, EndEffect.ReportEachCall);
     }
 
-    public EndStep OnCloseLate() => Do(EndEffect.Close);
+    public EndStep OnCloseLate(EndFacts facts) =>
+        Request is null && MayExtend(facts) ? Extend()
+        : FailsPeerClose(facts) ? Do(EndEffect.LogDropped, EndEffect.Close)
+        : Do(EndEffect.Close);
 
     /// <summary>Gives the next call its own grace period, unless this side has asked to close.</summary>
     public EndStep OnCallCompleted() => Phase == EndPhase.GracePerCall || (Phase == EndPhase.DrainingWithLimit && Request is null) ? Wait(Grace) : Do();
@@ -138,7 +148,13 @@ internal sealed record EndState
             : next.In(EndPhase.GracePerCall).Wait(Grace, [.. log, EndEffect.ReportEachCall]);
     }
 
-    public EndStep OnCallLate(EndFacts facts) => facts is { CanCancel: true, IsInCall: true } ? Do(CancellationOf(facts)) : Wait(Grace);
+    public EndStep OnCallLate(EndFacts facts) => facts switch
+    {
+        not { CanCancel: true, IsInCall: true } => Wait(Grace),
+        _ when LacksCloseFrame => Do(CancellationOf(facts)),
+        _ when MayExtend(facts) => Extend(),
+        _ => Do(EndEffect.LogDropped, CancellationOf(facts)),
+    };
 
     /// <summary>Bytes have arrived, so the peer is alive.</summary>
     public EndStep OnInput() => Liveness switch
@@ -180,6 +196,11 @@ internal sealed record EndState
 
     // After a failed send, no reply of a cancelled call could be delivered.
     private static EndEffect CancellationOf(EndFacts facts) => facts.DropsOutput ? EndEffect.Disconnect : EndEffect.CancelCalls;
+
+    private bool MayExtend(EndFacts facts) => facts is { OwesMessages: true, IsStreaming: false } && Overtime < facts.FailoverTime;
+
+    // One grace period at a time, because a call can turn out to be a stream later.
+    private EndStep Extend() => (this with { Overtime = Overtime + Grace }).Wait(Grace);
 
     // Do not wait for pending replies when the peer is dead.
     private EndStep GiveUp(string reason, params EndEffect[] first) =>

@@ -11,7 +11,17 @@ internal readonly record struct EndStep(EndState Next, TimeSpan? Deadline, EndEf
 /// <param name="IsInCall">Whether a call is running or waiting.</param>
 /// <param name="DropsOutput">Whether a send has failed.</param>
 /// <param name="IsInputEnded">Whether all input has been read.</param>
-internal readonly record struct EndFacts(bool CanCancel, bool IsInCall, bool DropsOutput, bool IsInputEnded);
+internal readonly record struct EndFacts(bool CanCancel, bool IsInCall, bool DropsOutput, bool IsInputEnded)
+{
+    /// <summary>Whether a message that was read is not handled yet, or has failed or been skipped.</summary>
+    public bool OwesMessages { get; init; }
+
+    /// <summary>Whether the running call is a stream to the client, which only its cancellation ends.</summary>
+    public bool IsStreaming { get; init; }
+
+    /// <summary>How long a call may have to wait for a failover.</summary>
+    public TimeSpan FailoverTime { get; init; }
+}
 
 /// <summary>An action that <see cref="EndState"/> requests from the actor of a connection.</summary>
 internal enum EndEffect
@@ -41,4 +51,7 @@ internal enum EndEffect
 
     /// <summary>Logs that a client's unread messages may be skipped.</summary>
     LogBacklogCut,
+
+    /// <summary>Logs that messages before a client's close frame were not handled in time.</summary>
+    LogDropped,
 }

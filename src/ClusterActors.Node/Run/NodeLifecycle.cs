@@ -107,7 +107,7 @@ internal static class NodeLifecycle
     private static NodeExit WhyEnded(ActorSystem system, CancellationToken stop) => CoordinatedShutdown.Get(system).ShutdownReason switch
     {
         StoreBrokenReason broken => new NodeExit.StoreBroken(broken.Why),
-        _ when stop.IsCancellationRequested => new NodeExit.Graceful(),
+        _ when stop.IsCancellationRequested => new NodeExit.Graceful { Loss = StopProgress.Of(system).Loss },
         ActorLostReason lost => new NodeExit.Ended(lost.Why),
         HandlerStoppedReason => new NodeExit.Ended("a background service of its handler has failed or has stopped the application"),
         var reason => new NodeExit.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
@@ -137,7 +137,11 @@ internal abstract record NodeExit
     }
 
     /// <summary>The node was asked to stop and left gracefully.</summary>
-    public sealed record Graceful : NodeExit;
+    public sealed record Graceful : NodeExit
+    {
+        /// <inheritdoc cref="StopProgress.Loss"/>
+        public string? Loss { get; init; }
+    }
 
     /// <summary>The node could not start.</summary>
     public sealed record NotStarted(string Reason) : NodeExit;

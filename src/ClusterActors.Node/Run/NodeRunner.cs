@@ -74,6 +74,12 @@ internal static class NodeRunner
             end = await NodeLifecycle.RunAsync(configuration, options.Handler?.Invoke(configuration.Settings), isFirst: false, stop).ConfigureAwait(false);
         }
 
+        if (end is NodeExit.Graceful { Loss: { } loss })
+        {
+            WriteError($"The node has stopped, but {loss}. See its log. To stop a whole fleet, signal all nodes together.");
+            return ExitCodes.Failed;
+        }
+
         if (end is not NodeExit.StoreBroken broken)
             return ExitCodes.Success;
         WriteError($"The node stopped because its store is broken: {broken.Reason}");

@@ -35,6 +35,8 @@ internal static class ExchangeCodec
             parameters.Add("number"u8, request.Number);
         if (request.Age != 0)
             parameters.Add("age"u8, request.Age);
+        if (request.MissedAge is { } missed)
+            parameters.Add("missed"u8, missed);
         parameters.AddIfAny("address"u8, request.Address);
         return End(writer, parameters, request.IsText, request.Content.Span);
     }
@@ -99,7 +101,7 @@ internal static class ExchangeCodec
         byte[]? content = null;
         string? address = null;
         var (use, isResent) = (ExchangeUse.Handler, false);
-        long stream = 0, number = 0, age = 0;
+        long stream = 0, number = 0, age = 0, missed = -1;
         var position = 0;
         while (ParameterReader.TrySplit(payload, ref position, out var name, out var value) == ReadStatus.Done)
         {
@@ -116,9 +118,9 @@ internal static class ExchangeCodec
                     return (null, $"for {Wording.Quote(value)} must be handler, clients, entries or groups");
                 use = given;
             }
-            else if (name.SequenceEqual("stream"u8) || name.SequenceEqual("number"u8) || name.SequenceEqual("age"u8))
+            else if (name.SequenceEqual("stream"u8) || name.SequenceEqual("number"u8) || name.SequenceEqual("age"u8) || name.SequenceEqual("missed"u8))
             {
-                ref var target = ref name[0] == 's' ? ref stream : ref name[0] == 'n' ? ref number : ref age;
+                ref var target = ref name[0] == 's' ? ref stream : ref name[0] == 'n' ? ref number : ref name[0] == 'a' ? ref age : ref missed;
                 if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out target))
                     return (null, $"{System.Text.Encoding.UTF8.GetString(name)} {Wording.Quote(value)} must be a number from 0 to 2^63-1");
             }
@@ -145,6 +147,7 @@ internal static class ExchangeCodec
             Stream = stream,
             Number = number,
             Age = age,
+            MissedAge = missed < 0 ? null : missed,
             IsResent = isResent,
             Address = address,
         }, null);

@@ -28,6 +28,11 @@ internal sealed record ExchangeRequest(bool IsText, ReadOnlyMemory<byte> Content
     /// </summary>
     public bool IsResent { get; init; }
 
+    /// <summary>
+    /// Parameter <c>missed</c> of a gap notice: the age in milliseconds of the newest missing message for all clients. Null if none is missing.
+    /// </summary>
+    public long? MissedAge { get; init; }
+
     /// <summary>Parameter <c>address</c>: <c>host:port</c> of the sender's cluster port, or <see langword="null"/>.</summary>
     public string? Address { get; init; }
 }

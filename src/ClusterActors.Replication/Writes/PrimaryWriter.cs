@@ -190,6 +190,13 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
 
     private string? RefusalOf(ReserveUse reserve) => WhyNoSpace(reserve, needsFile: false) ?? QuorumRefusal;
 
+    private string? RefusalOf(DataWrite write)
+    {
+        // Rule B20. With its lease, or after a takeover has begun, the primary is of use again soon or has a successor.
+        var isKept = write.IsLastChance && replicas.State is { IsFenced: false, ContestedSince: null } state && LeaseNow >= state.ServesUntil;
+        return isKept ? WhyNoSpace(write.Reserve, needsFile: false) : RefusalOf(write.Kind == DataWriteKind.Remove ? ReserveUse.Full : write.Reserve);
+    }
+
     private string? WhyNoSpace(ReserveUse reserve, bool needsFile)
     {
         if (!IsFull || reserve == ReserveUse.None)
@@ -219,7 +226,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
         var now = origin.Observe(Next.Count);
         while (options.Store.TryTake(out var write))
         {
-            if (RefusalOf(write.Request.Kind == DataWriteKind.Remove ? ReserveUse.Full : write.Request.Reserve) is { } reason)
+            if (RefusalOf(write.Request) is { } reason)
                 write.Waiter.Told(DataOutcome.Refused(DataRefusal.Unavailable(reason)));
             else if (write.Reads && LeaseNow >= replicas.State.ServesUntil)
                 write.Waiter.Told(DataOutcome.Refused(NoLease));

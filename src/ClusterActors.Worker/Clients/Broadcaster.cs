@@ -98,6 +98,19 @@ internal sealed class Broadcaster(LoopGroup loops)
         }
     }
 
+    /// <summary>Closes the clients that were connected when a lost broadcast of this age was sent. Broadcasts skip those with an encoder.</summary>
+    public void CloseAfterGap(TimeSpan age) => loops.RunOnEachLane(lane =>
+    {
+        List<ClientActor> affected = [];
+        Of(lane).Scan(int.MaxValue, int.MaxValue, client =>
+        {
+            if (client.Client.Encoder is null && client.Age >= age)
+                affected.Add(client);
+        });
+        foreach (var client in affected)
+            client.Client.Dismiss(GroupLanes.GapCloseRequest);
+    });
+
     private static (int Messages, long Bytes) Count(ReadOnlySpan<byte> frames)
     {
         var (messages, bytes) = (0, 0L);

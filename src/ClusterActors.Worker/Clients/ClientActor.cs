@@ -60,7 +60,12 @@ internal sealed class ClientActor : AcceptedActor, IPeerEndHandler
 
     protected override bool WantsInput => _isDispatching && _dispatcher.WantsInput && !State.IsCloseRequested && !(_handle.HasDiverted && _handle.HasBacklog);
 
-    protected override EndFacts Facts => new(_dispatcher.CanCancel, _dispatcher.IsBusy, Connection.DropsOutput, Connection.IsInputEnded);
+    protected override EndFacts Facts => new(_dispatcher.CanCancel, _dispatcher.IsBusy, Connection.DropsOutput, Connection.IsInputEnded)
+    {
+        OwesMessages = _dispatcher.OwesMessages,
+        IsStreaming = _dispatcher.IsStreaming,
+        FailoverTime = _context.FailoverTime,
+    };
 
     // CshBBrain clients fail on a ping (PROTOCOL.md section 5).
     protected override bool ProbesIdle => !_isCshBBrain;
@@ -76,6 +81,9 @@ internal sealed class ClientActor : AcceptedActor, IPeerEndHandler
 
     /// <summary>Whether the connection is about to end.</summary>
     internal bool IsLeaving => Connection.IsClosing;
+
+    /// <summary>How long it has been connected.</summary>
+    internal TimeSpan Age => Connection.Age;
 
     /// <summary>Whether output is waiting for the client to read.</summary>
     internal bool IsStuck => Connection.IsStuck;
@@ -259,6 +267,9 @@ internal sealed class ClientActor : AcceptedActor, IPeerEndHandler
             case EndEffect.LogBacklogCut:
                 LogBacklogCut();
                 break;
+            case EndEffect.LogDropped:
+                LogDropped();
+                break;
             default:
                 base.Perform(effect);
                 break;
@@ -397,6 +408,14 @@ internal sealed class ClientActor : AcceptedActor, IPeerEndHandler
         LogLevel.InfoLevel,
         nameof(LogBacklogCut),
         "Client {Client} from {Remote} is gone without a close frame. Its remaining messages may be skipped",
+        _handle.Id,
+        _handle.Remote);
+
+    private void LogDropped() => LogThrottle.Of(Context.System).Log(
+        Log,
+        LogLevel.WarningLevel,
+        nameof(LogDropped),
+        "Client {Client} from {Remote} has closed, and the handler has not completed its last messages in time. They may be lost",
         _handle.Id,
         _handle.Remote);
 

@@ -65,6 +65,9 @@ internal sealed record ClientContext(
     /// <summary>Counts unfinished calls.</summary>
     public required HandlerWork Work { get; init; }
 
+    /// <summary>How long the calls of a client that has closed may wait for a failover: <c>fleetStore.timeout</c>.</summary>
+    public TimeSpan FailoverTime { get; init; }
+
     /// <summary>Creates the scopes behind <see cref="IClient.Services"/>; null when the node has no service container.</summary>
     public IServiceScopeFactory? Scopes { get; init; }
 

@@ -43,7 +43,9 @@ internal sealed partial class ClientHandle
             EndWait(false);
         else if (room == created)
             Present?.Wake();
-        return new(room.Task.WaitAsync(cancellation));
+        var waiting = room.Task.WaitAsync(cancellation);
+        CallOutput.Of(this)?.NoteWait(waiting);
+        return new(waiting);
     }
 
     /// <summary>Ends <see cref="WaitToSendAsync"/> if there is room, or has the check repeated. On the event loop only.</summary>

@@ -107,10 +107,13 @@ internal sealed partial class ClientHandle(Connection connection, IActorRef acto
 
     public bool Send(MessageKind kind, ReadOnlySpan<byte> payload)
     {
+        // A stream awaits, and so sends from outside the scope of its call.
+        var scope = HandlerScope.OfThisThread;
+        if (scope.Client != this)
+            CallOutput.Of(this)?.NoteSend();
         if (!CanSend)
             return false;
         var opcode = ToOpcode(kind);
-        var scope = HandlerScope.OfThisThread;
         if (scope.Client != this || MustDivert)
             return PushOrDivert(scope, opcode, payload);
         WriteFrame(scope.Replies!, opcode, payload);

@@ -48,6 +48,7 @@ internal sealed class ExchangeActor : PartActor
             Node = settings.Node,
             IsAlone = settings.IsAlone,
             Carries = "broadcasts",
+            KeepsRecent = true,
             Queue = new QueueOptions(ExchangeQueue.Window, settings.ResendTimeout, settings.ResendMemory, () => new BroadcastGapNotice()),
             Now = () => Now,
             Counters = settings.Counters,
@@ -200,6 +201,9 @@ internal sealed class ExchangeActor : PartActor
                 _ = PushAsync(received);
                 break;
             case ExchangeUse.Gap:
+                if (request.MissedAge is { } missed)
+                    _settings.ReportGapToClients(TimeSpan.FromMilliseconds(Math.Min(missed, int.MaxValue)));
+
                 // A notice that cannot be read still means that something is missing.
                 ReportGap(received.From, request.Content.IsEmpty ? null : GroupCodec.Read(request.Content) as GroupContent.Gap ?? new(0, IsAll: true, []));
                 received.Reply("");
@@ -300,6 +304,9 @@ internal sealed record ExchangeSettings
 
     /// <summary>Sends a message to every client of this worker; calls back, on any thread, once it is on its way.</summary>
     public required Action<ExchangeMessage, Action> ToClients { get; init; }
+
+    /// <summary>Closes the clients that have missed a message for all clients of this age, unless <c>worker.groups.closeOnGap</c> is off.</summary>
+    public Action<TimeSpan> ReportGapToClients { get; init; } = static _ => { };
 
     /// <summary>Executes a backend's request; returns <see langword="null"/> while the worker is starting.</summary>
     public Func<ReadOnlyMemory<byte>, Task<ExchangeReply>?> Push { get; init; } = static _ => null;

@@ -95,10 +95,20 @@ internal sealed class ExchangeQueue(QueueOptions options)
     }
 
     /// <summary>Starts the queue with copies of the numbered requests of another queue.</summary>
-    public void CopyFrom(ExchangeQueue other)
+    public void CopyFrom(ExchangeQueue other, TimeSpan now)
     {
-        if (_gap is null && other._gap is { } gap)
-            _gap = (GapNotice)CopyOf(gap);
+        // The worker has not been silent while these requests waited elsewhere.
+        _confirmedAt = now;
+        if (other._gap is { } gap)
+        {
+            _gap?.Include(gap);
+            _gap ??= (GapNotice)CopyOf(gap);
+
+            // A worker that has restarted discards a notice that is older than its process.
+            if (gap.LastAt > _gap.LastAt)
+                _gap.LastAt = gap.LastAt;
+        }
+
         foreach (var exchange in other.Unconfirmed)
             _waiting.AddLast(CopyOf(exchange));
         Bytes += other.Bytes;
@@ -217,6 +227,13 @@ internal sealed class ExchangeQueue(QueueOptions options)
         while (IsStalled && Unconfirmed.FirstOrDefault() is { } oldest && (Bytes > options.ResendMemory || SilentFor(oldest, now) >= options.ResendTimeout))
             dropped += Drop(oldest);
         return dropped;
+    }
+
+    /// <summary>Replaces the numbered requests that were queued before a time by a notice.</summary>
+    public void DropBefore(TimeSpan time)
+    {
+        while (Unconfirmed.FirstOrDefault() is { } oldest && oldest.LastAt < time)
+            Drop(oldest);
     }
 
     /// <summary>Removes all numbered requests without leaving a notice.</summary>

@@ -92,6 +92,9 @@ internal sealed class QueuedBroadcast : NumberedExchange
         delivery?.Hold();
     }
 
+    /// <summary>Whether it is for the peer's clients, and not for its handler.</summary>
+    public bool IsForClients => _request.Use == ExchangeUse.Clients;
+
     /// <inheritdoc/>
     public override int Count => 1;
 
@@ -115,17 +118,26 @@ internal sealed class QueuedBroadcast : NumberedExchange
 /// <summary>Tells a peer that it has missed broadcasts.</summary>
 internal sealed class BroadcastGapNotice : GapNotice
 {
+    // When the newest missing message for all clients was queued.
+    private TimeSpan? _forClientsAt;
+
     /// <inheritdoc/>
-    public override ExchangeRequest ToRequest(TimeSpan now) => new(false, default) { Use = ExchangeUse.Gap };
+    public override ExchangeRequest ToRequest(TimeSpan now) =>
+        new(false, default) { Use = ExchangeUse.Gap, MissedAge = (long?)(now - _forClientsAt)?.TotalMilliseconds };
 
     /// <inheritdoc/>
     public override void Include(NumberedExchange? dropped)
     {
-        // Broadcasts have no addressees to name.
+        _forClientsAt = dropped switch
+        {
+            QueuedBroadcast { IsForClients: true } => dropped.LastAt,
+            BroadcastGapNotice notice => notice._forClientsAt ?? _forClientsAt,
+            _ => _forClientsAt,
+        };
     }
 
     /// <inheritdoc/>
-    public override NumberedExchange Copy() => new BroadcastGapNotice();
+    public override NumberedExchange Copy() => new BroadcastGapNotice { _forClientsAt = _forClientsAt };
 }
 
 /// <summary>Passes a reply to a callback.</summary>

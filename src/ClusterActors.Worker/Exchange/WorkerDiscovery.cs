@@ -12,7 +12,7 @@ namespace ClusterActors.Worker.Exchange;
 /// <param name="self">The actor that receives the answers.</param>
 internal sealed class WorkerDiscovery(string node, IActorRef gateway, IActorRef self)
 {
-    // How long a list counts as current. A worker that starts in this time misses what is sent to all.
+    // How long a list counts as current.
     private static readonly TimeSpan CurrentFor = TimeSpan.FromSeconds(2);
 
     // Limits how often messages for an unknown worker cause a question.

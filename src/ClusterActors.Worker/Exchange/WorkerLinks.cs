@@ -107,9 +107,10 @@ internal sealed class WorkerLinks(LinkOptions options, WorkerRoster roster, IAct
         Advance(link, now);
     }
 
-    /// <summary>Updates the list of workers if it is old, and then calls back.</summary>
+    /// <summary>Updates the list of workers unless it has only just arrived, and then calls back.</summary>
     public void RefreshWorkers(Action done)
     {
+        Discovery.Expire(options.Now());
         Discovery.Refresh(options.Now());
         Discovery.WhenRefreshed(done);
     }
@@ -383,6 +384,12 @@ internal sealed record LinkOptions
 
     /// <summary>The limits of each queue.</summary>
     public required QueueOptions Queue { get; init; }
+
+    /// <summary>
+    /// Whether a worker that is discovered later gets the messages of the last seconds, and a notice of the earlier ones. It discards what is
+    /// older than its process. Groups need neither, because a worker asks what its members have missed.
+    /// </summary>
+    public bool KeepsRecent { get; init; }
 
     /// <summary>How long an unused link stays open.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(60);

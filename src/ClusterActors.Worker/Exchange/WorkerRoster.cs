@@ -15,6 +15,9 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
 
     private static readonly TimeSpan RemoveAfter = TimeSpan.FromSeconds(60);
 
+    // The leader lists a starting worker within a second or two, and the list here is up to two seconds older.
+    private static readonly TimeSpan KeepFor = TimeSpan.FromSeconds(4);
+
     private readonly Dictionary<string, WorkerLink> _links = new(StringComparer.Ordinal);
     private readonly List<WorkerLink> _members = [];
 
@@ -41,7 +44,7 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     /// <summary>Whether messages wait for the first complete list of workers.</summary>
     public bool AwaitsList => !discovery.WasComplete && _undiscovered is { IsEmpty: false };
 
-    /// <summary>The queue of which each worker that is discovered now gets a copy; <see langword="null"/> if the list is current.</summary>
+    /// <summary>The queue of which each worker that is discovered now gets a copy; <see langword="null"/> if there is none.</summary>
     public ExchangeQueue? Undiscovered => _undiscovered;
 
     /// <summary>Finds the link to a server.</summary>
@@ -62,7 +65,7 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     /// <summary>Prepares a send to all members: refreshes the list of workers if it is old.</summary>
     /// <returns>
     /// A queue that must get the message too, because the list may be incomplete. Each worker that is discovered starts with
-    /// a copy of that queue. <see langword="null"/> if the list is current.
+    /// a copy of that queue. <see langword="null"/> if the list is current, unless <see cref="LinkOptions.KeepsRecent"/> is set.
     /// </returns>
     public ExchangeQueue? BeginSend(TimeSpan now)
     {
@@ -70,7 +73,7 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
             return null;
         _sentAt = now;
         discovery.Refresh(now);
-        if (_undiscovered is null && (discovery.IsRefreshing || !discovery.WasComplete))
+        if (_undiscovered is null && (options.KeepsRecent || discovery.IsRefreshing || !discovery.WasComplete))
             (_undiscovered = new ExchangeQueue(options.Queue)).Stall();
         if (_undiscovered?.Bytes > options.Queue.ResendMemory)
             _undiscovered.Trim(now);
@@ -98,7 +101,11 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
     public string? Complete(long ticket)
     {
         var worker = discovery.Complete(ticket, options.Now());
-        if (discovery is { WasComplete: true, IsRefreshing: false })
+        if (discovery is not { WasComplete: true, IsRefreshing: false })
+            return worker;
+        if (options.KeepsRecent)
+            _undiscovered?.DropBefore(options.Now() - KeepFor);
+        else
             _undiscovered = null;
         return worker;
     }
@@ -109,6 +116,10 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
         if (!options.IsAlone)
             discovery.Tick(now);
         _undiscovered?.Trim(now);
+
+        // No later send may come to find the worker that has started meanwhile.
+        if (options.KeepsRecent && discovery.WasComplete && _undiscovered?.Unconfirmed.Any() == true)
+            discovery.Refresh(now);
         foreach (var link in _links.Values.Where(link => link is { Connection: null, IsDialing: false, Queue.HasQuestions: false } && IsGone(link, now))
             .ToList())
             Remove(link);
@@ -160,10 +171,12 @@ internal sealed class WorkerRoster(LinkOptions options, WorkerDiscovery discover
         if (link.Stream != 0)
             return link;
         (link.Stream, link.ContactAt) = (Random.Shared.NextInt64(1, long.MaxValue), options.Now());
-        if (_removed.Remove(node, out var removed) && (removed.HasMissed || _sentAt >= removed.ContactAt))
+        var isBack = _removed.Remove(node, out var removed);
+        var hasMissed = isBack && (removed.HasMissed || _sentAt >= removed.ContactAt);
+        if (hasMissed)
             link.Queue.AddGap(removed.ContactAt);
-        if (_undiscovered is not null)
-            link.Queue.CopyFrom(_undiscovered);
+        if (_undiscovered is not null && (hasMissed || !isBack))
+            link.Queue.CopyFrom(_undiscovered, options.Now());
         _members.Add(link);
         Joined?.Invoke(link);
         return link;

@@ -40,7 +40,7 @@ internal sealed class WorkerStart
         _handler = handler;
         (_host, _clients, _gateway) = (node.Get<BusinessHost>(), node.Get<WorkerClients>(), node.Get<GatewaySettings>());
         _log = Logging.GetLogger(node.System, handler.GetType());
-        _failures = new HandlerFailures(_log, handler.GetType().Name) { FailedServices = node.Find<FailedServices>() };
+        _failures = new HandlerFailures(_log, handler.GetType().Name) { FailedServices = node.Find<FailedServices>(), Stop = StopProgress.Of(node.System) };
     }
 
     private ActorSystem System => _node.System;
@@ -109,6 +109,7 @@ internal sealed class WorkerStart
             Handler = _handler,
             Failures = _failures,
             ToClients = _host.Publish,
+            ReportGapToClients = Settings.Worker.Groups.CloseOnGap ? _clients.Broadcaster.CloseAfterGap : static _ => { },
             Push = content => _host.Push?.ExecuteAsync(PushRequest.Read(content)),
             Data = store,
             ThreadProps = WorkerThreadActor.Props,
@@ -170,6 +171,7 @@ internal sealed class WorkerStart
                 Connections = groups.Connections,
                 Order = _clients.Order,
                 Work = calls,
+                FailoverTime = Settings.FleetStore.Timeout,
                 Scopes = _node.Scopes,
             };
             var endpoint = ListenAddress.Endpoint(Settings.BusinessBindAddress, port);

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Replication.Primaries;
@@ -13,6 +14,46 @@ public class FleetStoreFailureSpecs
     {
         public async ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation) =>
             client.Send($"{await store.AddAsync(message.Text, 1, cancellation)}");
+    }
+
+    private sealed class Saver(IFleetStore store) : IAsyncBusinessHandler
+    {
+        public ValueTask OnMessageAsync(IClient client, ReceivedMessage message, CancellationToken cancellation)
+        {
+            client.Send(message.Text);
+            return default;
+        }
+
+        public async ValueTask OnDisconnectedAsync(IClient client) => await store.PutAsync("save", "gold");
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task The_last_worker_keeps_the_saves_of_its_stop_for_its_next_start()
+    {
+        await using var fleet = await TestFleet.StartAsync<Saver>(
+            workers: 2, null, "fleetStore.partitions=1", "fleetStore.timeout=1m", "akkaMember=off", "backup.whenShort=refuse");
+        var last = fleet.Workers[1];
+        await PutAsync(last.Store, "first");
+        await fleet.Workers[0].StopAsync();
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                using var patience = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
+                return await Record.ExceptionAsync(async () => await last.Store.GetAsync("first", patience.Token)) is not null;
+            },
+            () => "the last worker has lost its lease");
+        await using var client = await last.ConnectAsync();
+        await client.AskAsync("hello", Eventually.Limit);
+
+        await last.StopAsync();
+
+        // The replica would take over if it came first, and it lacks the save.
+        var restarted = last.RestartAsync();
+        await Eventually.HoldsAsync(
+            async () => await Fleet.StateAsync(fleet.ManagerPort, last.Name) is "up" or "draining", () => "the last worker is back");
+        await Task.WhenAll(restarted, fleet.Workers[0].RestartAsync());
+        Assert.Equal("gold", await last.Store.GetTextAsync("save"));
     }
 
     [Fact]

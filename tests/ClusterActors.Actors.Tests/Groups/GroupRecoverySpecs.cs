@@ -106,6 +106,27 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    public async Task A_lost_broadcast_closes_only_the_clients_that_it_was_for()
+    {
+        await using var fleet = await RelayedFleet.StartAsync(NoResending);
+        var (early, _) = await fleet.Two.ConnectAsync();
+        fleet.One.Host.SendToFleet("first");
+        await ExpectAsync(early, "first");
+        await fleet.One.Door.FlushAsync();
+
+        fleet.Two.Relay.Cut();
+        Assert.True(fleet.One.Host.SendToFleet("lost"));
+        await fleet.One.Meter.ShowsAsync("delivery.dropped_messages", 1);
+        var (late, _) = await fleet.Two.ConnectAsync();
+        fleet.Two.Relay.Heal();
+
+        Assert.Equal(3010, (await early.ReadAsync()).CloseCode);
+        await Eventually.HoldsAsync(() => fleet.Two.Handler.Gaps.Any(gap => gap.Broadcasts), "the handler is told");
+        fleet.Two.Host.SendToAll("still here");
+        await ExpectAsync(late, "still here");
+    }
+
+    [RelayFact]
     public async Task With_closeOnGap_off_only_the_handler_learns_of_a_gap()
     {
         await using var fleet = await RelayedFleet.StartAsync($"{NoResending}, worker.groups.closeOnGap = off");

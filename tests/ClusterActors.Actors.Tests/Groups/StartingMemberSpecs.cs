@@ -34,6 +34,26 @@ public sealed class StartingMemberSpecs
     }
 
     [RelayFact]
+    public async Task The_client_of_a_worker_that_the_sender_does_not_know_yet_gets_a_broadcast()
+    {
+        await using var fleet = await RelayedFleet.StartAsync();
+        await Eventually.HoldsAsync(
+            async () => fleet.One.Host.SendToGroup("probe", "") && (await fleet.One.Door.ListUnconfirmedAsync()).Count == 0, () => "w-1 has the complete list");
+        using var toManager = new LinkRelay(fleet.Manager.ClusterPort);
+        toManager.Cut();
+        var starting = await fleet.AddAsync("w-3", settings: $"clustersServer = [\"{LinkRelay.Host}:{fleet.Manager.ClusterPort}\"]");
+        var (client, _) = await starting.ConnectAsync();
+        fleet.One.Host.SendToFleet("news");
+        await fleet.One.Door.FlushAsync();
+
+        toManager.Heal();
+
+        // On a busy machine, the sender may have replaced the message by a notice.
+        var frame = await client.ReadAsync();
+        Assert.True(frame.CloseCode == 3010 || frame.Text == "news", frame.Text);
+    }
+
+    [RelayFact]
     public async Task A_new_worker_that_sends_to_other_groups_closes_no_member()
     {
         await using var fleet = await RelayedFleet.StartAsync();

@@ -3,6 +3,7 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Actors.Tests.Groups;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 
 namespace ClusterActors.Actors.Tests.Hosting;
 
@@ -119,5 +120,19 @@ public sealed class LastCallsSpecs
         await (await BeginLeavingAsync(node, handler)).WaitAsync(Eventually.Limit);
 
         await node.HasLoggedAsync("last calls for 1 clients did not complete in time");
+        Assert.NotNull(StopProgress.Of(node.System).Loss);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stop_fails_only_if_a_last_call_does(bool fails)
+    {
+        var handler = new Farewell(_ => fails ? Task.FromException(new IOException("The save has failed.")) : Task.CompletedTask);
+        await using var node = await TestNode.StartAsync("clustersSwitch = 0", handler);
+
+        await await BeginLeavingAsync(node, handler);
+
+        Assert.Equal(fails, StopProgress.Of(node.System).Loss is not null);
     }
 }

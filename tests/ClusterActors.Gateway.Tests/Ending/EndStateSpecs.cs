@@ -13,7 +13,13 @@ public sealed class EndStateSpecs
     private static readonly EndState Open = EndState.Initial.OnOpened().Next;
 
     private static readonly EndFacts[] AllFacts =
-        [.. Enumerable.Range(0, 16).Select(bits => new EndFacts((bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0, (bits & 8) > 0))];
+    [
+        .. Enumerable.Range(0, 32).Select(bits => new EndFacts((bits & 1) > 0, (bits & 2) > 0, (bits & 4) > 0, (bits & 8) > 0)
+        {
+            OwesMessages = (bits & 16) > 0,
+            FailoverTime = EndState.Grace,
+        }),
+    ];
 
     private static readonly HashSet<Model> Reachable = Explore();
 
@@ -61,6 +67,23 @@ public sealed class EndStateSpecs
     [Fact]
     public void A_failed_send_never_ends_a_connection_whose_close_frame_has_been_read() =>
         Assert.DoesNotContain(Reachable, model => model.State is { HasPeerClosed: true, OutlivesOutput: false });
+
+    [Theory]
+    [InlineData(true, false, 8, true)]
+    [InlineData(true, true, 2, true)] // a message waits behind a stream
+    [InlineData(false, true, 2, false)] // only a stream
+    [InlineData(false, false, 2, false)] // only the first call
+    public void After_a_close_frame_only_messages_get_the_time_of_a_failover(bool owesMessages, bool isStreaming, int seconds, bool fails)
+    {
+        var facts = new EndFacts(CanCancel: true, IsInCall: true, false, false) { OwesMessages = owesMessages, IsStreaming = isStreaming, FailoverTime = Time };
+        var (step, waited) = (Open.OnCloseFrame(CloseCode.Normal, null).Next.OnCloseDelayed(facts), TimeSpan.Zero);
+
+        for (; step.Deadline is { } deadline; step = step.Next.OnCloseLate(facts))
+            waited += deadline;
+
+        Assert.Equal((TimeSpan.FromSeconds(seconds), fails), (waited, step.Next.FailsPeerClose(facts)));
+        Assert.Equal(fails ? [EndEffect.LogDropped, EndEffect.Close] : [EndEffect.Close], step.Effects);
+    }
 
     [Fact]
     public void A_client_that_has_answered_a_ping_shares_its_state_again() => Assert.Same(Open, Open.OnSilent(Time).Next.OnInput().Next);
@@ -140,7 +163,7 @@ public sealed class EndStateSpecs
         DeadlineReason.Pong => [.. Both.Select(isReading => state.OnPongLate(isReading, "silent"))],
         DeadlineReason.ProbePong => [.. Both.SelectMany(_ => Both, (isQueued, isReading) => state.OnProbePongLate(isQueued, isReading, "silent"))],
         DeadlineReason.TcpProbe => [.. Both.Select(isSilent => state.OnTcpProbeEnded(isSilent, "silent"))],
-        DeadlineReason.CloseLimit => [state.OnCloseLate()],
+        DeadlineReason.CloseLimit => [.. AllFacts.Select(state.OnCloseLate)],
         DeadlineReason.CloseFrameSearch => [.. AllFacts.SelectMany(_ => (bool?[])[null, false, true], (facts, found) => state.OnSearched(found, facts))],
         DeadlineReason.CallGrace => [.. AllFacts.Select(state.OnCallLate)],
         _ => [new(state, null, [])],

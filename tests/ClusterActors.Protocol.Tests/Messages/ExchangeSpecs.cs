@@ -44,6 +44,17 @@ public class ExchangeSpecs
         Assert.Equal(request, (ExchangeRequest)Read(false, bytes).Message! with { Content = default });
     }
 
+    [Fact]
+    public void A_gap_notice_carries_the_age_of_a_missed_message_for_clients()
+    {
+        var notice = new ExchangeRequest(true, default) { Use = ExchangeUse.Gap, Stream = 99, Number = 3, MissedAge = 0 };
+
+        var bytes = Written(notice).Bytes;
+
+        Assert.Equal("action=31&for=gap&stream=99&number=3&missed=0&content=", Encoding.UTF8.GetString(bytes));
+        Assert.Equal(notice, (ExchangeRequest)Read(false, bytes).Message! with { Content = default });
+    }
+
     [Theory]
     [InlineData("stream=-1", "stream '-1' must be a number")]
     [InlineData("stream=1&number=9223372036854775808", "must be a number")]

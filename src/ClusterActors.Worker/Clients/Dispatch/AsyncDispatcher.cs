@@ -16,6 +16,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     private volatile bool _isClosing;
     private bool _isExpelled;
     private long _offLoopSince;
+    private volatile CallOutput? _output;
     private Exception? _failure;
     private Stage _stage;
 
@@ -42,6 +43,14 @@ internal abstract class AsyncDispatcher : ClientDispatcher
 
     /// <inheritdoc/>
     public override bool CanCancel => true;
+
+    /// <inheritdoc/>
+    /// <remarks>A stream has no result that its cancellation could lose.</remarks>
+    public override bool OwesMessages =>
+        Volatile.Read(ref _waitingBytes) > 0 || _output is { IsForMessage: true, IsStream: false } || _failure is not null || base.OwesMessages;
+
+    /// <inheritdoc/>
+    public override bool IsStreaming => _output is { IsStream: true };
 
     /// <summary>Whether no call is running or waiting, and the result of the last one has been collected.</summary>
     protected bool IsIdle => !IsStarted && _waiting is null;
@@ -129,11 +138,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     {
         for (; limit > 0 && _waiting!.TryDequeue(out var next); limit--)
         {
-            // A full queue has paused the socket. The event loop must read on now, so that it sees pings and close frames.
-            var bytes = Interlocked.Add(ref _waitingBytes, -next.Bytes);
-            if (scope.Client is null && bytes < ReadAheadBytes && bytes + next.Bytes >= ReadAheadBytes)
-                Wake();
-            if (!TryCall(scope, next.Call))
+            if (!TryCall(scope, next.Call, next.Bytes))
                 return false;
             if (scope.Client is null ? NeedsLoop : Client.IsOutputHigh)
                 break;
@@ -159,12 +164,18 @@ internal abstract class AsyncDispatcher : ClientDispatcher
         return isDone;
     }
 
-    /// <summary>Starts one call.</summary>
+    /// <summary>Starts one call, which has counted with <paramref name="queuedBytes"/> in the queue.</summary>
     /// <returns>True when it has already succeeded.</returns>
-    protected bool TryCall(HandlerScope scope, AsyncCall call)
+    protected bool TryCall(HandlerScope scope, AsyncCall call, int queuedBytes = 0)
     {
+        // In this order, so that OwesMessages sees the message at all times.
+        _output = CallOutput.Begin(Client, isForMessage: call.Message is not null);
+        if (queuedBytes > 0)
+            Uncount(scope, queuedBytes);
         if (HandlerCall.Start(_handler, Client, scope, call) is not { } completion)
         {
+            _output = null;
+
             // The call may have completed on another thread. What it sent from there goes before the next reply.
             if (scope.Client is not null)
                 Client.WritePushes();
@@ -188,6 +199,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
     private async Task ContinueAfterAsync(Task<Exception?> completion, long begun)
     {
         _failure = await completion.ConfigureAwait(false);
+        _output = null;
         Context.Metrics.HandlerDuration.End(begun);
         if (StartsOnPool && _failure is null && _waiting is { IsEmpty: false })
         {
@@ -217,6 +229,14 @@ internal abstract class AsyncDispatcher : ClientDispatcher
         (_waiting ??= new()).Enqueue((call, bytes));
     }
 
+    private void Uncount(HandlerScope scope, int queuedBytes)
+    {
+        // A full queue has paused the socket. The event loop must read on now, so that it sees pings and close frames.
+        var bytes = Interlocked.Add(ref _waitingBytes, -queuedBytes);
+        if (scope.Client is null && bytes < ReadAheadBytes && bytes + queuedBytes >= ReadAheadBytes)
+            Wake();
+    }
+
     private void CollectResult()
     {
         IsStarted = false;
@@ -226,7 +246,11 @@ internal abstract class AsyncDispatcher : ClientDispatcher
             return;
         _failure = null;
         SkipWaitingMessages();
-        if (failure is not OperationCanceledException || !Client.Cancellation.IsCancellationRequested)
+        if (failure is OperationCanceledException && Client.Cancellation.IsCancellationRequested)
+            return;
+        if (_stage == Stage.LastCallQueued)
+            Context.Failures.LastCall(failure, Client.Id);
+        else
             Fail(failure);
     }
 
@@ -242,7 +266,7 @@ internal abstract class AsyncDispatcher : ClientDispatcher
 
     private void SkipWaitingMessages()
     {
-        Context.Work.CountSkipped(Client.Id, _waiting?.Count(waiting => waiting.Call.Message is not null) ?? 0);
+        CountSkipped(_waiting?.Count(waiting => waiting.Call.Message is not null) ?? 0);
         _waiting = null;
         _waitingBytes = 0;
     }

@@ -29,6 +29,9 @@ internal class BlockingDispatcher(ClientHandle client) : ClientDispatcher(client
     /// <inheritdoc/>
     public override bool WantsInput => _next is not { HasCapacity: false };
 
+    /// <inheritdoc/>
+    public override bool OwesMessages => IsBusy || base.OwesMessages;
+
     /// <summary>The batch that is handled next, or is being handled.</summary>
     protected ClientBatch Current => _current ??= CreateBatch();
 
@@ -145,7 +148,7 @@ internal class BlockingDispatcher(ClientHandle client) : ClientDispatcher(client
 
     private void SkipWaitingMessages()
     {
-        Context.Work.CountSkipped(Client.Id, (_current?.Remaining ?? 0) + (_next?.Remaining ?? 0));
+        CountSkipped((_current?.Remaining ?? 0) + (_next?.Remaining ?? 0));
         _current?.Reset();
         _next?.Reset();
         _stage = Stage.Idle;
@@ -155,7 +158,7 @@ internal class BlockingDispatcher(ClientHandle client) : ClientDispatcher(client
     {
         _last = null;
         if (last.Failure is { } failure)
-            Fail(failure);
+            Context.Failures.LastCall(failure, Client.Id);
         _affinity.Thread!.Leave();
         Context.Work.End();
     }

@@ -28,6 +28,7 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
     private Func<Action>? _beginFanOut;
     private Action? _endFanOut;
     private int _fanOuts;
+    private bool _hasDropped;
 
     /// <summary>Whether a reply may still follow, so that a close has to wait.</summary>
     public virtual bool IsBusy => HasFanOuts;
@@ -37,6 +38,12 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
 
     /// <summary>Whether a running call can be cancelled.</summary>
     public virtual bool CanCancel => false;
+
+    /// <summary>Whether a message is not handled yet, or has failed or been skipped.</summary>
+    public virtual bool OwesMessages => _hasDropped;
+
+    /// <summary>Whether the running call is a stream to its client.</summary>
+    public virtual bool IsStreaming => false;
 
     /// <summary>Runs the dispatcher when posted to an event loop, even if the client has moved to another loop meanwhile.</summary>
     public IRunnable OnAnyLoop => _redirect ??= new Redirect(this);
@@ -145,10 +152,18 @@ internal abstract class ClientDispatcher(ClientHandle client) : IRunnable
     /// <summary>Reports an exception of the handler, and closes the client with code 1011 if it is still connected.</summary>
     protected void Fail(Exception failure)
     {
+        _hasDropped = true;
         if (Client.Present is { IsLeaving: false } actor)
             actor.Fail(failure);
         else
             Context.Failures.DisconnectedClient(failure, Client.Id);
+    }
+
+    /// <summary>Reports messages that will not be handled.</summary>
+    protected void CountSkipped(int messages)
+    {
+        _hasDropped |= messages > 0;
+        Context.Work.CountSkipped(Client.Id, messages);
     }
 
     private HandlerScope EnterLoopScope(IBufferWriter<byte> output)

@@ -8,7 +8,11 @@ internal sealed class InlineDispatcher(ClientHandle client) : ClientDispatcher(c
     private readonly IBusinessHandler _handler = client.Context.Handler;
 
     /// <inheritdoc/>
-    public override void Connect() => Call(static (handler, client) => handler.OnConnected(client));
+    public override void Connect()
+    {
+        if (Call(static (handler, client) => handler.OnConnected(client)) is { } failure)
+            Fail(failure);
+    }
 
     /// <inheritdoc/>
     public override bool Receive(MessageKind kind, ReadOnlySpan<byte> payload)
@@ -24,14 +28,11 @@ internal sealed class InlineDispatcher(ClientHandle client) : ClientDispatcher(c
     /// <inheritdoc/>
     public override void Disconnect(bool wasExpelled)
     {
-        Call(static (handler, client) => handler.OnDisconnected(client));
+        if (Call(static (handler, client) => handler.OnDisconnected(client)) is { } failure)
+            Context.Failures.LastCall(failure, Client.Id);
         LeaveLoopScope();
         Context.Work.End();
     }
 
-    private void Call(Action<IBusinessHandler, IClient> call)
-    {
-        if (HandlerCall.Event(_handler, Client, EnterLoopScope(), call) is { } failure)
-            Fail(failure);
-    }
+    private Exception? Call(Action<IBusinessHandler, IClient> call) => HandlerCall.Event(_handler, Client, EnterLoopScope(), call);
 }

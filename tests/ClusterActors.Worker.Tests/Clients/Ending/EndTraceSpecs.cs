@@ -120,6 +120,7 @@ public sealed class EndTraceSpecs
     {
         Order = new DeliveryOrder(loop.Group, new Broadcaster(loop.Group)),
         Work = new HandlerWork(NoLogger.Instance, LogThrottle.Of(system), NodeMetrics.Of(system).Meter),
+        FailoverTime = TimeSpan.FromSeconds(2),
     };
 
     private sealed class Runs(ScriptedLoop loop, ClientContext context, Socket socket, bool isWebSocket, Dispatcher dispatcher, TextWriter traces)
@@ -221,6 +222,8 @@ public sealed class EndTraceSpecs
             Check(client, client.Calls.Disconnects == 1 && context.Work.Unfinished == 0, "OnDisconnected does not run once.");
             if (OwesAllMessages(client))
                 Check(client, client.Calls.Handled.SequenceEqual(client.SentBeforeCloseFrame), "A message before a close frame is skipped.");
+            if (client.Trace.ToString().Contains("sends Close 1000 ;", StringComparison.Ordinal) && !client.Had(Event.HandlerClose))
+                Check(client, client.Calls.Handled.SequenceEqual(client.SentBeforeCloseFrame), "A normal close hides a skipped message.");
             traces.Write(client.Trace);
             traces.Write('\n');
         }

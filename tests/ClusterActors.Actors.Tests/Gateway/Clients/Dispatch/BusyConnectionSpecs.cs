@@ -87,25 +87,6 @@ public sealed class BusyConnectionSpecs : IDisposable
     }
 
     [Theory]
-    [MemberData(nameof(DispatchScript.AsyncModes), MemberType = typeof(DispatchScript))]
-    public async Task A_close_frame_is_answered_and_cancels_a_call_that_does_not_complete(Mode mode)
-    {
-        var script = Echo(mode);
-        await using var node = await script.StartAsync(mode);
-        using var meter = new MeterReader(node.System);
-        using var client = await BeginWaitAsync(node, script);
-
-        await client.SendAsync(Wire.Masked("next"), Masked(Wire.CloseOpcode, Wire.ClosePayload(1000)));
-
-        Assert.Equal(1000, (await client.ReadCloseAsync()).CloseCode);
-        client.Dispose();
-        await script.HasSeenAsync("disconnected");
-        Assert.Equal(["wait", "disconnected"], script.Journal);
-        await meter.ShowsAsync("handler.skipped_messages", 1);
-        await node.HasLoggedAsync("1 messages of client");
-    }
-
-    [Theory]
     [MemberData(nameof(WaitingModes))]
     public async Task Messages_before_a_close_frame_are_handled_and_answered(Mode mode)
     {

@@ -161,12 +161,13 @@ public sealed class GoneClientSpecs
     public async Task A_call_that_does_not_complete_is_cancelled(bool sendsCloseFrame, int count)
     {
         var script = new DispatchScript { MessageAsync = (_, _, cancellation) => new(Task.Delay(Timeout.Infinite, cancellation)) };
-        await using var node = await script.StartAsync(Mode.AsyncOnLoop);
+        var time = new FakeTimeProvider();
+        await using var node = await script.StartAsync(Mode.AsyncOnLoop, time: time);
 
         await SendAndLeaveAsync(node, script, count, sendsCloseFrame ? CloseFrame : []);
         await SendsFailAsync(script.Clients.Single());
 
-        await script.HasSeenAsync("disconnected");
+        await AdvanceUntilDisconnectedAsync(script, time);
     }
 
     [Theory]
