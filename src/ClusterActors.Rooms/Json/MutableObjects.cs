@@ -8,6 +8,9 @@ namespace ClusterActors.Rooms.Json;
 /// <param name="wanted">An object at whose first place the comparison is to stop, to learn that path.</param>
 internal sealed class MutableObjects(object? wanted = null)
 {
+    private const int FSharpKindMask = 31;
+    private const int FSharpRecordKind = 2;
+
     /// <summary>The difference at which <see cref="Add"/> stops a comparison.</summary>
     public static readonly Difference Split = new("", "would come back as two objects");
 
@@ -28,7 +31,8 @@ internal sealed class MutableObjects(object? wanted = null)
     /// <param name="type">The class.</param>
     /// <param name="fields">Its stored fields.</param>
     public static bool CanChange(Type type, FieldInfo[] fields) =>
-        !type.IsValueType && (Array.Exists(fields, field => !field.IsInitOnly) || IsMutableCollection(type));
+        !type.IsValueType
+        && (Array.Exists(fields, field => !field.IsInitOnly && (field.IsPublic || !IsFSharpRecord(type))) || IsMutableCollection(type));
 
     /// <summary>Notes a mutable object, and returns <see cref="Split"/> if it has had another copy.</summary>
     /// <param name="value">The object.</param>
@@ -58,6 +62,11 @@ internal sealed class MutableObjects(object? wanted = null)
         while (Count > count)
             _copies!.RemoveAt(Count - 1);
     }
+
+    // F# marks no field of a record as read-only, and makes the mutable ones public.
+    private static bool IsFSharpRecord(Type type) => type.CustomAttributes.Any(attribute =>
+        attribute.AttributeType.FullName == "Microsoft.FSharp.Core.CompilationMappingAttribute"
+        && attribute.ConstructorArguments is [{ Value: int flags }, ..] && (flags & FSharpKindMask) == FSharpRecordKind);
 
     // The collections of .NET that can change all have a public method that empties them.
     private static bool IsMutableCollection(Type type) => type.IsArray

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Testing;
+using Microsoft.FSharp.Core;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -31,6 +32,13 @@ public class SharedReferenceSpecs
         public void OnDeserialized() => _first = Patients[0];
 
         public bool HasFirst() => _first is not null;
+    }
+
+    /// <summary>A record as F# compiles it, with a field that is not read-only.</summary>
+    [CompilationMapping(SourceConstructFlags.RecordType)]
+    private sealed class Suit(string name)
+    {
+        public string Name => name;
     }
 
     private sealed record Pair<T>(T First, T Second);
@@ -94,6 +102,7 @@ public class SharedReferenceSpecs
         var card = new Card("Ace", new List<string> { "red" }, [1], []);
 
         Assert.NotEmpty(Write(Twice(card)));
+        Assert.NotEmpty(Write(Twice(new Suit("Hearts"))));
         Assert.NotEmpty(Write(Twice(Array.Empty<Patient>())));
         Assert.NotEmpty(Write(Twice(ImmutableHashSet.Create(1))));
         Assert.NotEmpty(Write(new List<IReadOnlyList<string>> { card.Tags, card.Tags }));
