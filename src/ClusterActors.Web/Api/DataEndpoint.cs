@@ -34,7 +34,9 @@ internal sealed record DataJson(
     [Description("True from a standalone server, which knows neither lost stores nor the last backup.")]
     bool? Partial = null,
     [Description("The schema in PostgreSQL that has the fleet store and the rooms. Such a fleet has no partitions.")] string? Schema = null,
-    [Description("Why the server that replied cannot use that database.")] string? DatabaseProblem = null)
+    [Description("Why the server that replied cannot use that database.")] string? DatabaseProblem = null,
+    [Description("Why the only voter creates no store yet, and the remedies.")] string? FoundingProblem = null,
+    [Description("The lost workers that an operator has decommissioned.")] string[]? Dismissed = null)
 {
     public static DataJson Of(DataView view)
     {
@@ -44,6 +46,8 @@ internal sealed record DataJson(
         {
             Schema = view.Schema,
             DatabaseProblem = view.DatabaseProblem,
+            FoundingProblem = view.FoundingProblem,
+            Dismissed = view.Dismissed.Count > 0 ? [.. view.Dismissed] : null,
         };
 
         WireArray Copy(string name) => new(wire.GetProperty(name).GetRawText());
