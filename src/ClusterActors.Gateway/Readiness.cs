@@ -54,6 +54,13 @@ internal sealed class Readiness
         set => Change(facts => facts with { FleetProblem = value });
     }
 
+    /// <summary>Why this node's release is not known to read the stored rooms; <see langword="null"/> if it is. Calls wait meanwhile.</summary>
+    public string? ShapeProblem
+    {
+        get => _facts.ShapeProblem;
+        set => Change(facts => facts with { ShapeProblem = value });
+    }
+
     /// <summary>Whether this worker has reported to a CshBBrain (Java) manager.</summary>
     public bool HasCshBBrainManager
     {

@@ -28,6 +28,8 @@ internal sealed record ReadinessFacts
 
     public string? FleetProblem { get; init; }
 
+    public string? ShapeProblem { get; init; }
+
     public ImmutableSortedDictionary<string, Impairment> Impairments { get; init; } =
         ImmutableSortedDictionary.Create<string, Impairment>(StringComparer.Ordinal);
 }
@@ -105,6 +107,9 @@ internal static class ReadinessTable
         new(facts.StoreProblem, Effect.OnlyIfAllocated, IsPartOfStart: true),
         new(facts.MemberProblem, Effect.OnlyIfAllocated, IsPartOfStart: true),
         new(facts.FleetProblem, Effect.HoldsRollout),
+
+        // The check waits for the store, so the cause of that wait comes first.
+        new((facts.StoreProblem ?? facts.MemberProblem ?? facts.FleetProblem) is null ? facts.ShapeProblem : null, Effect.HoldsRollout),
         .. facts.Impairments.Values.Where(impairment => impairment.IsLocal)
             .Select(impairment => new Row(impairment.Reason, impairment.KeepsClients ? Effect.HoldsRollout : Effect.Avoided)),
     ];

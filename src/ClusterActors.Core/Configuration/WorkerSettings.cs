@@ -34,6 +34,9 @@ internal sealed record WorkerSettings
     /// <summary>Whether the jobs, schedules and alarms of rooms stay in the store instead of running. Key <c>holdBackgroundWork</c>.</summary>
     public bool HoldBackgroundWork { get; init; }
 
+    /// <summary>The changes of room types that may start although they lose stored values, separated by commas. Key <c>acceptShapes</c>.</summary>
+    public string AcceptShapes { get; init; } = "";
+
     /// <summary>The maximum number of client connections, 1-1,000,000. Key <c>maxClientCount</c>.</summary>
     public required int MaxClientCount { get; init; }
 
@@ -89,6 +92,7 @@ internal sealed record WorkerSettings
         MaxPorts = reader.Integer("maxPorts", 1, 1024),
         KeepChanges = reader.OnOff("keepChanges"),
         HoldBackgroundWork = reader.OnOff("holdBackgroundWork"),
+        AcceptShapes = reader.Text("acceptShapes", "the value that a refused start has printed", _ => true),
         MaxClientCount = reader.Integer("maxClientCount", 1, 1_000_000),
         Handler = BuiltInOr(reader.FilePath(
             "handler", "data, store, chat, echo, broadcast or an assembly-qualified type name such as \"Shop.Orders, Shop\"", IsHandler, IndexOfAssemblyFile)),

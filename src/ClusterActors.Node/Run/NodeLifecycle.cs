@@ -13,6 +13,7 @@ using ClusterActors.Core.Logs;
 using ClusterActors.Gateway;
 using ClusterActors.Node.Operator;
 using ClusterActors.PostgreSql;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Web.Http;
 using ClusterActors.Web.Metrics;
 using Microsoft.Extensions.DependencyInjection;
@@ -108,6 +109,7 @@ internal static class NodeLifecycle
     {
         StoreBrokenReason broken => new NodeExit.StoreBroken(broken.Why),
         _ when stop.IsCancellationRequested => new NodeExit.Graceful { Loss = StopProgress.Of(system).Loss },
+        ShapeRefusedReason refused => new NodeExit.NotStarted(refused.Why),
         ActorLostReason lost => new NodeExit.Ended(lost.Why),
         HandlerStoppedReason => new NodeExit.Ended("a background service of its handler has failed or has stopped the application"),
         var reason => new NodeExit.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),

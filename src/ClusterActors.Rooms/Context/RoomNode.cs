@@ -11,6 +11,9 @@ internal sealed record RoomNode(IRoomStore Store, IRoomAudience Audience, TimePr
     /// <summary>Holds jobs, schedules and alarms.</summary>
     public WorkGate Gate { get; init; } = WorkGate.Open;
 
+    /// <summary>The stored shapes; <see langword="null"/> for rooms without a node, whose store has no earlier release.</summary>
+    public FleetShapes? Shapes { get; init; }
+
     /// <summary>The time on <see cref="Clock"/> in Unix milliseconds.</summary>
     public long Now => Clock.GetUtcNow().ToUnixTimeMilliseconds();
 

@@ -37,6 +37,8 @@ internal static class StoreReads
                 throw Failure(RoomError.Unavailable, reason);
             try
             {
+                if (context.Node.Shapes is { } shapes)
+                    await shapes.RequireCheckedAsync(timeout.Token).ConfigureAwait(false);
                 return context.Hosting.State.Conflict is { } conflict
                     ? throw new InvalidOperationException(conflict)
                     : await read(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);

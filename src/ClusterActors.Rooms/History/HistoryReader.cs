@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Json;
@@ -103,10 +104,8 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         {
             var json = context.Types.Json.EntryClasses.ForReader(typeof(T), item.Class, item.Value!)!;
             var read = context.Types.Json.Dialects.Read(json, typeof(T));
-
-            // An entry without a name may be of any class, so its members say nothing about a rename.
-            if (item.Class is not null)
-                RenamedMembers.Check(json, typeof(T), read);
+            if (item.Class is { } stored && read.Value is { } value && read.Unknown.Any() && stored != EntryClasses.NameOf(value.GetType()))
+                RequireSameMembers(stored, json, value.GetType(), read);
             return (T)read.Value!;
         }
         catch (Exception failure) when (OutOfMemory.HasCaused(failure))
@@ -138,6 +137,20 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         StoreReads.RetryAsync(context, room.Type, $"read the history of {room}", read, cancellation);
 
     protected virtual Task<HistoryExtent> AskAsync(CheckedReader user, CancellationToken cancellation) => user.AskAsync(cancellation);
+
+    /// <summary>Throws if an entry's class is gone, and neither it nor the reader's class has all members of the other. No shape connects the two.</summary>
+    private static void RequireSameMembers(string stored, byte[] json, Type reader, ReadValue read)
+    {
+        var members = (RoomJson.Parse(json) as JsonObject)?.Select(member => Shape.Loose(member.Key)).ToHashSet() ?? [];
+        var missing = TypeModel.PartsOf(read.Dialect.Options.GetTypeInfo(reader))
+            .FirstOrDefault(part => part.Kind == PartKind.Member && !members.Contains(Shape.Loose(part.Name)));
+        if (missing.Name is not null && Shape.LacksIn(read.Unknown) is [var unknown, ..])
+        {
+            throw new JsonException(
+                $"It is of the class {stored}, has the unknown member {unknown.Path}, and lacks {reader.Name}.{missing.Source ?? missing.Name}. "
+                + "Put that class back. If you have renamed it, declare the member with [JsonPropertyName] or [JsonIgnore].");
+        }
+    }
 
     /// <summary>Returns where to begin in order to reach an entry. The segments of a block can be found only in ascending order.</summary>
     private long RunOf(long last) => Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));

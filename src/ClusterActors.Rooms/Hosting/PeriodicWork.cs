@@ -31,7 +31,7 @@ internal static class PeriodicWork
             yield return FindLostWrites(runtime, store);
         yield return new("recover jobs", Second, runtime.Recovery.RunAsync) { OnlyIf = () => gate.IsOpen };
         foreach (var step in runtime.Projections.All.SelectMany(projection => projection.Keeper.StepsEvery(Second)))
-            yield return step with { OnlyIf = () => gate.IsOpen };
+            yield return step with { OnlyIf = () => gate.IsOpen && runtime.Node.Shapes?.Problem is null };
         foreach (var schedule in runtime.Schedules.Own)
             yield return new($"offer the schedule {schedule.Name}", runtime.Schedules.Timing.Refresh, _ => runtime.Schedules.RefreshAsync(schedule));
 

@@ -3,6 +3,7 @@ using Akka.DependencyInjection;
 using Akka.Event;
 using ClusterActors.Actors;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core;
 using ClusterActors.Core.Configuration;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Core.Worker;
@@ -33,6 +34,7 @@ internal sealed class RoomsFeature : INodeFeature
 
     // Null while this node has no membership system.
     private volatile IActorRef? _surveys;
+    private bool _hadData;
 
     /// <summary>Returns the rooms of a node whose handler has been created; <see langword="null"/> if none is registered.</summary>
     /// <exception cref="StartupException">The rooms or their options are invalid.</exception>
@@ -64,6 +66,8 @@ internal sealed class RoomsFeature : INodeFeature
     {
         if (stage == StartStage.Prepare)
             Find(node)?.Caller.StoreDelay = node.Get<StoreDelay>();
+        if (stage == StartStage.Files)
+            _hadData = NodeFolder.HasData(node.Settings.DataDirectory, node.Settings.Node);
         if (stage != StartStage.Services)
             return;
         var membership = node.Find<FleetMembership>();
@@ -86,13 +90,17 @@ internal sealed class RoomsFeature : INodeFeature
 
     private Route RouteOf(Message request) => _surveys is { } surveys ? new Route(surveys, request) : Route.Refuse(RoomSurveysActor.NotAMember);
 
-    private static void Run(NodeContext node, RoomRuntime runtime, FleetMembership? membership)
+    private void Run(NodeContext node, RoomRuntime runtime, FleetMembership? membership)
     {
         node.System.RegisterOnTermination(runtime.Dispose);
         var host = node.Get<IBusinessHost>();
         var maxMessageBytes = node.Settings.Connection.MaxMessageBytes;
         var audience = new RoomAudience(host, node.Find<ISubscriberGroups>(), maxMessageBytes - Math.Min(ExchangeCodec.MaxOverhead, maxMessageBytes / 2));
-        runtime.Attach(new RoomNode(StoreOf(runtime, node), audience, node.Time) { Gate = GateOf(runtime, node) }, node.System, node.Metrics.Meter);
+        var store = StoreOf(runtime, node);
+        var ended = new CancellationTokenSource();
+        node.System.RegisterOnTermination(ended.Cancel);
+        var shapes = new FleetShapes(store, runtime.Clock, node.Settings.Worker.AcceptShapes, ended.Token);
+        runtime.Attach(new RoomNode(store, audience, node.Time) { Gate = GateOf(runtime, node), Shapes = shapes }, node.System, node.Metrics.Meter);
         if (ProblemOf(node.Settings, isMember: membership is not null) is { } problem)
         {
             node.System.Log.Warning("Calls to rooms will fail. {Problem}", problem);
@@ -117,6 +125,7 @@ internal sealed class RoomsFeature : INodeFeature
         node.System.RegisterOnTermination(periodic.Dispose);
         if (membership is null)
             ReportReadiness(node.System, runtime);
+        _ = ShapeStart.RunAsync(node, runtime, shapes, canFail: _hadData || membership is not null || store is not FleetRoomStore, ended.Token);
         new ThreadPoolGuard(runtime.Context, runtime.Jobs.LeaseBound).Start(host.Stopping);
     }
 

@@ -86,6 +86,9 @@ internal sealed class JobRunner
         _byInput = _byName.Values.ToFrozenDictionary(job => job.Class.Input);
     }
 
+    /// <summary>Returns the carrier of the inputs that have a stored name; <see langword="null"/> if no registered job takes them.</summary>
+    public JsonCarrier? CarrierOf(string name) => _byName.GetValueOrDefault(name)?.Carrier;
+
     /// <summary>Returns the stored name and the JSON of an input.</summary>
     public (string Type, byte[] Json) Serialize(object input) => _byInput.TryGetValue(input.GetType(), out var known)
         ? (known.Class.Name, known.Carrier.Write(input, _context.Options.MaxCallBytes))
@@ -239,9 +242,12 @@ internal sealed class JobRunner
         using var activity = Monitor.Traces.StartJob(execution.Room, execution.Name, execution.Number, job.Trace);
         try
         {
+            var input = known.Carrier.Read(job.Input, out var unknown);
+            if (_context.Node.Shapes is { } shapes)
+                await shapes.AdmitJobAsync(execution.Room.Type, job.Type, Shape.LacksIn(unknown), execution.Token).ConfigureAwait(false);
             var scope = _context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
-                await known.Class.RunAsync(scope.ServiceProvider, known.Carrier.ReadStored(job.Input), context, execution.Token).ConfigureAwait(false);
+                await known.Class.RunAsync(scope.ServiceProvider, input, context, execution.Token).ConfigureAwait(false);
             if (execution.Reason == CancelReason.TimedOut)
                 activity?.Fail(JobFailures.TimedOut(known.Policy.Timeout, cause: null));
             return null;

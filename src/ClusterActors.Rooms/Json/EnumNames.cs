@@ -48,19 +48,19 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
     /// </remarks>
     public static bool Suit(JsonTypeInfo contract)
     {
-        var contracts = ContractsIn(contract);
+        var contracts = TypeModel.ContractsIn(contract).ToList();
         var enums = contracts.Select(part => part.Type)
             .Where(part => part.IsEnum && !contract.Options.Converters.Any(converter => converter.CanConvert(part))).ToLookup(DeclaresConverter);
         return !contracts.Any(MayChooseClassByEnum) && enums[false].Any() && enums[true].All(type => HasStandardNames(type, contract.Options));
     }
 
     /// <summary>Whether an enum without a converter is a case of a union in a type. In a call, version 0.17 finds that case only as a number.</summary>
-    public static bool IsCaseIn(JsonTypeInfo contract) => ContractsIn(contract).Where(part => part.Kind == JsonTypeInfoKind.Union)
+    public static bool IsCaseIn(JsonTypeInfo contract) => TypeModel.ContractsIn(contract).Where(part => part.Kind == JsonTypeInfoKind.Union)
         .SelectMany(union => union.UnionCases, (union, each) => JsonParts.ContractOf(each.CaseType, union).Type)
         .Any(type => type.IsEnum && !DeclaresConverter(type));
 
     /// <summary>Whether a type is or contains a union.</summary>
-    public static bool HasUnion(JsonTypeInfo contract) => ContractsIn(contract).Exists(part => part.Kind == JsonTypeInfoKind.Union);
+    public static bool HasUnion(JsonTypeInfo contract) => TypeModel.ContractsIn(contract).Any(part => part.Kind == JsonTypeInfoKind.Union);
 
     public override bool CanConvert(Type typeToConvert) => typeToConvert.IsEnum && (overridesAttributes || !DeclaresConverter(typeToConvert));
 
@@ -75,22 +75,6 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
 
     private static bool IsBaseWithEnum(Type type) =>
         type.IsAbstract && !RoomContracts.IsFramework(type) && type.GetProperties().Any(property => property.PropertyType.IsEnum);
-
-    private static List<JsonTypeInfo> ContractsIn(JsonTypeInfo contract)
-    {
-        HashSet<Type> parts = [];
-        AddParts(contract, parts);
-        return [.. parts.Select(contract.Options.GetTypeInfo)];
-    }
-
-    private static void AddParts(JsonTypeInfo contract, HashSet<Type> parts)
-    {
-        if (!parts.Add(contract.Type))
-            return;
-        var members = contract.Properties.Where(property => property is { Get: not null, CustomConverter: null }).Select(property => property.PropertyType);
-        foreach (var part in members.Concat(JsonParts.VariantsOf(contract)).Append(contract.KeyType).Append(contract.ElementType).OfType<Type>())
-            AddParts(JsonParts.ContractOf(part, contract), parts);
-    }
 
     private static bool HasStandardNames(Type type, JsonSerializerOptions options)
     {

@@ -96,15 +96,6 @@ internal sealed class JsonCarrier
         return value;
     }
 
-    /// <summary>Reads a value that an earlier release may have stored.</summary>
-    /// <exception cref="JsonException">It does not fit the type, or seems to have a renamed member.</exception>
-    public object? ReadStored(byte[] bytes)
-    {
-        var read = _application.Dialects.Read(bytes, Contract.Type);
-        RenamedMembers.Check(bytes, Contract.Type, read);
-        return read.Value;
-    }
-
     private byte[]? TryWriteNames(object? value)
     {
         try

@@ -77,10 +77,6 @@ internal static class JsonParts
             ? CaseOf(UnionCases.Unwrap(json), ContractOf(type, contract))
             : (json, contract);
 
-    /// <summary>Lists the other types that a value can have: its derived types, or the cases of a union.</summary>
-    public static IEnumerable<Type> VariantsOf(JsonTypeInfo contract) =>
-        (contract.PolymorphismOptions?.DerivedTypes ?? []).Select(type => type.DerivedType).Concat(contract.UnionCases.Select(each => each.CaseType));
-
     /// <summary>Returns the contract of a part. A nullable struct and an option of F# have the JSON of their value.</summary>
     public static JsonTypeInfo ContractOf(Type type, JsonTypeInfo sibling) => Nullable.GetUnderlyingType(type) is not null || IsOption(type)
         ? ContractOf(type.GenericTypeArguments[0], sibling)

@@ -35,7 +35,8 @@ internal sealed class ValueHash
     private int _parts;
 
     /// <summary>Whether the application's code decides the JSON of a type, so that equal values may have different JSON.</summary>
-    public static bool IsNeededFor(JsonTypeInfo contract) => RunsOwnCode(contract, []);
+    public static bool IsNeededFor(JsonTypeInfo contract) => TypeModel.ContractsIn(contract)
+        .Any(part => IsOwn(part.Converter.GetType()) || part.Properties.Any(property => property.Get is not null && IsComputed(property)));
 
     /// <returns><see langword="null"/> if the value hides some of its data, as behind a delegate or a pointer, or is too large.</returns>
     public static UInt128? Of(object? value)
@@ -49,18 +50,6 @@ internal sealed class ValueHash
             // A private field can have a type that has no JSON contract, or a collection that cannot be enumerated.
             return null;
         }
-    }
-
-    private static bool RunsOwnCode(JsonTypeInfo contract, HashSet<Type> seen)
-    {
-        return seen.Add(contract.Type)
-            && (IsOwn(contract.Converter.GetType())
-                || Leads(contract.KeyType)
-                || Leads(contract.ElementType)
-                || JsonParts.VariantsOf(contract).Any(Leads)
-                || contract.Properties.Any(property => property.Get is not null && (IsComputed(property) || Leads(property.PropertyType))));
-
-        bool Leads(Type? part) => part is not null && RunsOwnCode(contract.Options.GetTypeInfo(part), seen);
     }
 
     // The converter of a nullable member hides inside one of .NET. A modifier of the contract can replace the getter.

@@ -235,7 +235,12 @@ internal sealed class RoomActor : UntypedActor, IDisposable
         try
         {
             using var timeout = _context.Clock.NewTimeout(_context.Options.CurrentCallTimeout);
+            var shapes = _context.Node.Shapes;
+            if (shapes is not null)
+                await shapes.RequireCheckedAsync(timeout.Token).ConfigureAwait(false);
             var room = await RoomStorage.LoadAsync(_context.Node.Store, key, type.State, first, MayFence, timeout.Token).ConfigureAwait(false);
+            if (shapes is not null)
+                room = await shapes.AdmitAsync(room, timeout.Token).ConfigureAwait(false);
             var keys = room.Record.Keys is { } stored ? await RoomKeys.LoadAsync(_context, type, key, stored, timeout.Token).ConfigureAwait(false) : null;
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);

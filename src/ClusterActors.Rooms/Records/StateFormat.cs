@@ -12,6 +12,9 @@ namespace ClusterActors.Rooms.Records;
 /// <param name="Json">The state after the migrations, if it has unknown members.</param>
 internal sealed record StateLayout(RoomJson Dialect, byte[]? Json)
 {
+    /// <summary>The <see cref="ShapeHistory.Retired"/> names. Such a member is kept too, unless that would fail the save.</summary>
+    public IReadOnlySet<string>? Retired { get; init; }
+
     public StateLayout After(byte[] saved) => Json is null ? this : this with { Json = saved };
 }
 
@@ -19,7 +22,11 @@ internal sealed record StateLayout(RoomJson Dialect, byte[]? Json)
 /// <param name="Value">The state.</param>
 /// <param name="Layout">What a save must keep; <see langword="null"/> if nothing.</param>
 /// <param name="Unknown">The path of a stored member that the running code does not have; <see langword="null"/> if there is none.</param>
-internal sealed record LoadedState(object Value, StateLayout? Layout, string? Unknown);
+internal sealed record LoadedState(object Value, StateLayout? Layout, string? Unknown)
+{
+    /// <summary>The unknown members that have a value.</summary>
+    public Lack[] Lacks { get; init; } = [];
+}
 
 /// <summary>Reads and writes the states of one room type, whichever release has stored them. Thread-safe.</summary>
 internal sealed class StateFormat
@@ -42,6 +49,8 @@ internal sealed class StateFormat
 
     public int Version => _room.StateVersion;
 
+    public Shape Shape => Shape.Of(_carrier.Contract, Version);
+
     /// <summary>Finds changes in place; <see langword="null"/> if the type of the state allows none.</summary>
     public ChangeCheck? Changes { get; }
 
@@ -51,8 +60,7 @@ internal sealed class StateFormat
         if (record.State is not { } stored)
             return null;
         var bytes = Migrate(stored, record.StateVersion ?? RoomClass.FirstStateVersion);
-        var read = Deserialize(bytes, isOfVersion07: record.StateVersion is null);
-        var (value, dialect, members) = read;
+        var (value, dialect, members) = Deserialize(bytes, isOfVersion07: record.StateVersion is null);
         var unknown = members.FirstOrDefault().Path;
         if (unknown is not null && record.Naming is { } naming && naming != _naming && record.StateVersion == Version)
         {
@@ -61,8 +69,8 @@ internal sealed class StateFormat
                 + "Put that policy back into RoomOptions.Json, or rename the members with IMigrateState.");
         }
 
-        RenamedMembers.Check(bytes, _room.State, read, "migrate the state with IMigrateState");
-        return new LoadedState(NotNull(value), unknown is null && dialect == _json ? null : new StateLayout(dialect, unknown is null ? null : bytes), unknown);
+        var layout = unknown is null && dialect == _json ? null : new StateLayout(dialect, unknown is null ? null : bytes);
+        return new LoadedState(NotNull(value), layout, unknown) { Lacks = unknown is null ? [] : Shape.LacksIn(members) };
     }
 
     /// <summary>Returns the <see cref="RoomRecord.Naming"/> of a state that is written with a layout.</summary>
@@ -78,9 +86,28 @@ internal sealed class StateFormat
         var bytes = carrier.Write(state);
         if (layout?.Json is not { } previous)
             return bytes;
-        var next = RoomJson.Parse(bytes);
-        UnknownMembers.CarryOver(RoomJson.Parse(previous), next, carrier.Contract);
-        return JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(next, _json.Options));
+        var stored = RoomJson.Parse(previous);
+        try
+        {
+            return WithUnknownMembers();
+        }
+        catch (RefusedException) when (layout.Retired is { Count: > 0 } retired)
+        {
+            foreach (var (owner, contract) in JsonParts.ObjectsIn(stored, carrier.Contract).ToList())
+            {
+                foreach (var part in JsonParts.Of(owner, contract).Where(part => part.Contract is null && retired.Contains(Shape.Loose(part.Name))).ToList())
+                    owner.Remove(part.Name);
+            }
+
+            return WithUnknownMembers();
+        }
+
+        byte[] WithUnknownMembers()
+        {
+            var next = RoomJson.Parse(bytes);
+            UnknownMembers.CarryOver(stored, next, carrier.Contract);
+            return JsonText.Compact(JsonSerializer.SerializeToUtf8Bytes(next, _json.Options));
+        }
     }
 
     private static T NotNull<T>(T? state) => state ?? throw new JsonException("The state is null.");

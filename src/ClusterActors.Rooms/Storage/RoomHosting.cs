@@ -14,8 +14,11 @@ internal sealed record StoreClaim(string? StoreId, bool IsAccepted);
 /// <param name="Conflict">Why the store is not the fleet's.</param>
 internal sealed record HostingState(string? StoreId, bool IsAccepted, string? Outage = null, string? Conflict = null)
 {
+    /// <summary>What a long check of this worker's shapes is doing.</summary>
+    public string? Survey { get; init; }
+
     /// <summary>Why this worker gives its rooms to others.</summary>
-    public string? Problem => Outage ?? Conflict;
+    public string? Problem => Outage ?? Conflict ?? Survey;
 
     /// <summary>Why this worker is not ready. A later outage does not count, because it may affect all workers, and their clients too.</summary>
     public string? WhyNotReady => IsAccepted ? null : Problem ?? "this worker is checking the store of its rooms";

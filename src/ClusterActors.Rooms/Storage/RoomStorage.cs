@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Storage;
 /// <param name="State">The deserialized state; <see langword="null"/> for the initial state.</param>
 internal sealed record LoadResult(RoomStorage Storage, RoomRecord Record, CallReceipts Receipts, LoadedState? State)
 {
-    /// <summary>Why the record or its state cannot be read. Nothing was written then, and only a deletion may be.</summary>
+    /// <summary>Why the record or its state cannot be read. The record is unchanged then, and only a deletion may be written.</summary>
     public string? Problem { get; init; }
 }
 

@@ -19,6 +19,9 @@ internal static class SegmentRecords
     public static RoomKey KeyOf(RoomKey room, string id, long first) =>
         new(Type, string.Create(CultureInfo.InvariantCulture, $"{{{FleetRoomStore.KeyOf(room)}}}/{id}/{first:x12}"));
 
+    /// <summary>Returns the beginning of the ids of all segments of a room type.</summary>
+    public static string PrefixOf(string roomType) => $"{{{FleetRoomStore.KeyOf(new RoomKey(roomType, ""))}";
+
     /// <summary>Removes one record, unless it has changed.</summary>
     public static async Task<bool> TryRemoveAsync(IRoomStore store, RoomKey key, string version, CancellationToken cancellation) =>
         await store.TryWriteAsync(key, Tombstone, version, TombstoneLifetime, cancellation).ConfigureAwait(false) is not null;

@@ -68,6 +68,7 @@ internal sealed class TurnHistory(RoomContext context, RoomTurn turn) : IRoomHis
     {
         ArgumentNullException.ThrowIfNull(value);
         var json = context.Types.Json.EntryCarrierOf(typeof(T)).Write(value, context.Options.MaxCallBytes);
+        context.Node.Shapes?.NoteEntry(turn.Key.Type, value.GetType(), context.Types.Json);
         return new(context.Node.Now, json) { Class = EntryClasses.NameOf(value.GetType()) };
     }
 

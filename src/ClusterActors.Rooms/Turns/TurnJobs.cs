@@ -16,6 +16,7 @@ internal sealed class TurnJobs(RoomContext context, JobRunner runner, RoomTurn t
         ArgumentNullException.ThrowIfNull(name);
         ArgumentNullException.ThrowIfNull(input);
         var (type, json) = runner.Serialize(input);
+        context.Node.Shapes?.NoteJob(turn.Key.Type, type, input.GetType(), context.Types.Json);
         var trace = RoomTraces.Current;
         var job = new Job(type, json, Random.Shared.NextInt64(1, long.MaxValue))
         {

@@ -198,7 +198,7 @@ public class MistakeSpecs
                     $"{file} line 9: clusteractors: this section is unknown (did you mean clusterActors?); expected clusterActors {{ ... }}, akka {{ ... }} or a variable that a ${{...}} refers to.",
                     $"{file} line 2: clusterActors.clustersRole = 7: it is not a valid option; expected 1, 2 or 3.",
                     $"{file} line 4: clusterActors.worker.threads = many: it is not a whole number; expected a whole number from 0 to 1024.",
-                    $"{file} line 5: clusterActors.worker.therads = 4: this key is unknown (did you mean clusterActors.worker.threads?); expected a key of clusterActors.worker: threads, maxThreads, readerWriters, maxReaderWriters, maxPorts, keepChanges, holdBackgroundWork, maxClientCount, handler, page, pageManagers, execution, processors, limits, groups.",
+                    $"{file} line 5: clusterActors.worker.therads = 4: this key is unknown (did you mean clusterActors.worker.threads?); expected a key of clusterActors.worker: threads, maxThreads, readerWriters, maxReaderWriters, maxPorts, keepChanges, holdBackgroundWork, acceptShapes, maxClientCount, handler, page, pageManagers, execution, processors, limits, groups.",
                     $"{file} line 7: clusterActors.connection.outputHighWater = 8MiB: it is above outputLimit; expected at most outputLimit, 4MiB.",
                     $"reference.hocon line {defaultLine}: clusterActors.clustersPort = 9292: it is also a client port (with port = 9292 from --set port=9292); expected a different port.",
                 ],

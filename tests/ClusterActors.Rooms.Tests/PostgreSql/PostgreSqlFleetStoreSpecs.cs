@@ -67,7 +67,8 @@ public sealed class PostgreSqlFleetStoreSpecs(SharedDatabase shared) : FleetStor
         Assert.True(await node.Rooms.Get<AuctionRoom>("lot-7").CallAsync(new Bid("ann", 5)));
         await node.Store.PutAsync("a", "1");
 
-        Assert.Equal("auction/lot-7", await PostgreSqlServer.ExecuteAsync(schema, "SELECT string_agg(type || '/' || id, ',') FROM clusteractors_rooms"));
+        const string Rows = "SELECT string_agg(type || '/' || id, ',' ORDER BY id) FROM clusteractors_rooms WHERE id IN ('auction', 'lot-7')";
+        Assert.Equal("~shape/auction,auction/lot-7", await PostgreSqlServer.ExecuteAsync(schema, Rows));
         Assert.Equal(["a"], await node.Store.ListAsync("").Select(entry => entry.Key).ToListAsync());
         Assert.False(Directory.Exists(node.Context.Settings.DataDirectory));
     }

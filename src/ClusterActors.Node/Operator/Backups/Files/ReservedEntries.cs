@@ -3,6 +3,7 @@ using System.Xml;
 using ClusterActors.Protocol.Data;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Projections;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Web.Applications;
 
@@ -11,7 +12,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <summary>The order in which an import writes. Rooms run meanwhile, so an entry comes after all that it needs or sets going.</summary>
 internal enum ImportStage
 {
-    /// <summary>The segments of histories. A room that lacks them reports lost entries, and would leave trimmed ones behind.</summary>
+    /// <summary>The segments of histories, and shapes. A room that lacks them reports lost entries or unknown members.</summary>
     Segments,
 
     /// <summary>Rooms, and all other data.</summary>
@@ -28,7 +29,7 @@ internal enum ImportStage
 internal static class ReservedEntries
 {
     public static ImportStage StageOf(ReadOnlySpan<byte> key) =>
-        key.StartsWith("$rooms/state/~history/"u8) ? ImportStage.Segments
+        key.StartsWith("$rooms/state/~history/"u8) || IsShapes(key) ? ImportStage.Segments
         : key.StartsWith("$rooms/state/fleet.schedule/"u8) ? ImportStage.Schedules
         : key.StartsWith("$rooms/alarms/"u8) ? ImportStage.Alarms
         : ImportStage.Data;
@@ -36,7 +37,7 @@ internal static class ReservedEntries
     public static bool IsRecord(ReadOnlySpan<byte> key) => key.StartsWith("$rooms/state/"u8);
 
     /// <summary>Whether the entry is never replaced, because running instances rely on what it has.</summary>
-    public static bool IsMerged(FileEntry entry) => entry.Key == FleetKeyRepository.Key;
+    public static bool IsMerged(FileEntry entry) => entry.Key == FleetKeyRepository.Key || IsShapes(entry.Utf8Key.Span);
 
     /// <summary>Compares an entry of the file with the value that the fleet store has for its key.</summary>
     /// <remarks>What a fleet writes by itself never collides.</remarks>
@@ -48,6 +49,8 @@ internal static class ReservedEntries
         var key = entry.Utf8Key.Span;
         try
         {
+            if (IsShapes(key))
+                return CompareShapes(entry, stored, isUnchanged);
             if (IsMerged(entry))
             {
                 return FleetKeyRepository.Merge(stored, entry.Value) is { } merged
@@ -66,6 +69,18 @@ internal static class ReservedEntries
         {
             return new(Presence.Different, new ImportWrite(entry, isUnchanged));
         }
+    }
+
+    private static bool IsShapes(ReadOnlySpan<byte> key) => key.StartsWith("$rooms/state/~shape/"u8);
+
+    /// <summary>Shapes collide only if the running release lacks something that the file's rooms can have.</summary>
+    /// <remarks>The fleet then keeps its own shapes even with <c>--overwrite</c>, so that it refuses each room that has such a member.</remarks>
+    private static Comparison CompareShapes(FileEntry entry, ReadOnlyMemory<byte> inFleet, EntryCondition isUnchanged)
+    {
+        var own = ShapeRecord.Parse(inFleet.Span) ?? ShapeRecord.Empty;
+        var merged = own.Importing(ShapeRecord.Parse(entry.Value.Span) ?? ShapeRecord.Empty);
+        var presence = merged is null ? Presence.Different : ReferenceEquals(merged, own) ? Presence.Identical : Presence.Absent;
+        return new(presence, new ImportWrite(entry with { Value = (merged ?? own).ToJson() }, isUnchanged));
     }
 
     /// <summary>A rebuild follows the import, so a projection's progress does not matter. Its <see cref="HighestVersion"/> must not fall.</summary>

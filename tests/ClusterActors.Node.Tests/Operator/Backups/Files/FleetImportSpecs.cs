@@ -139,6 +139,27 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Theory]
+    [InlineData("balance", false, 0, true)]
+    [InlineData("funds", false, 1, false)]
+    [InlineData("funds", true, 0, false)]
+    public async Task The_shapes_of_a_file_are_added_unless_the_running_release_lacks_a_member(string member, bool overwrites, int exitCode, bool isAdded)
+    {
+        const string Key = "$rooms/state/~shape/credit";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, ShapeWith(member, retired: "fax"), 0)]));
+        _fleet.Entries[Key] = (ShapeWith("balance", retired: "phone"), 0);
+
+        var code = (await (overwrites ? ImportAsync("--overwrite") : ImportAsync())).Code;
+
+        var stored = _fleet.Entries[Key].Value;
+        Assert.Equal((exitCode, isAdded), (code, stored.Contains("fax", StringComparison.Ordinal)));
+        Assert.Contains("phone", stored, StringComparison.Ordinal);
+
+        static string ShapeWith(string name, string retired) => """
+            {"subjects":{"state":{"shapes":[{"version":1,"ignoresCase":true,"types":[[{"kind":"Member","name":"NAME"}]]}],"running":0,"retired":["GONE"]}}}
+            """.Replace("NAME", name, StringComparison.Ordinal).Replace("GONE", retired, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("stock/Rows", 1, 1)]
     [InlineData("stock/Rows/highest", 1, 5)]
     [InlineData("stock/Rows/highest", 9, 9)]

@@ -1,0 +1,187 @@
+using Akka.Event;
+using ClusterActors.Protocol;
+using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Records;
+using ClusterActors.Rooms.Types;
+
+namespace ClusterActors.Rooms.Hosting;
+
+/// <summary>Compares the shapes of a starting worker with the stored ones, and stores them if the worker may run (R21).</summary>
+/// <param name="runtime">The worker's rooms.</param>
+/// <param name="shapes">The stored shapes.</param>
+/// <param name="log">Gets an accepted change, and a long wait.</param>
+/// <param name="ended">Cancelled when the node has ended.</param>
+internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggingAdapter log, CancellationToken ended)
+{
+    /// <param name="Type">The room type.</param>
+    /// <param name="Record">What to store; <see langword="null"/> if the store has that already.</param>
+    /// <param name="Version">The version of the stored record.</param>
+    /// <param name="Problems">What this release lacks, in sentences.</param>
+    /// <param name="Change">The name under which an operator accepts those.</param>
+    private sealed record Verdict(string Type, ShapeRecord? Record, string? Version, List<string> Problems, string Change);
+
+    private const int MaxShownProblems = 20;
+
+    // The fleet store first replies when enough workers have started and have elected a leader.
+    private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
+
+    /// <summary>Repeats the check until the store has replied.</summary>
+    /// <param name="onWait">Called when the <see cref="FleetShapes.Problem"/> has a new cause.</param>
+    /// <returns>Why this worker must not start; <see langword="null"/> if it may.</returns>
+    /// <exception cref="OperationCanceledException">The node has ended.</exception>
+    public async Task<string?> RunAsync(Action onWait)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var warnAt = runtime.Clock.Uptime + (long)WarnAfter.TotalMilliseconds;
+        while (true)
+        {
+            try
+            {
+                // Nothing is stored for a release that does not start.
+                var types = runtime.Types.All.Where(type => type.Name != RoomNames.ScheduleType).OrderBy(type => type.Name, StringComparer.Ordinal);
+                var verdicts = await Task.WhenAll(types.Select(JudgeAsync)).ConfigureAwait(false);
+                if (verdicts.Where(verdict => verdict.Problems.Count > 0 && !shapes.Accepts(verdict.Change)).ToList() is [_, ..] refused)
+                {
+                    return $"this release cannot read all that an earlier one has stored. {Describe(refused)} "
+                        + FleetShapes.HowToAccept(verdicts.Where(verdict => verdict.Problems.Count > 0).Select(verdict => verdict.Change));
+                }
+
+                if (Array.TrueForAll(await Task.WhenAll(verdicts.Select(TryStoreAsync)).ConfigureAwait(false), isStored => isStored))
+                {
+                    runtime.Hosting.Change(state => state with { Survey = null });
+                    return null;
+                }
+            }
+            catch (Exception failure) when (!ended.IsCancellationRequested)
+            {
+                var cause = failure is OperationCanceledException ? "the store did not reply" : failure.Message;
+                shapes.Problem = $"this worker cannot compare its room types with the stored ones yet: {cause}";
+                onWait();
+                if (runtime.Clock.Uptime >= warnAt)
+                {
+                    log.Warning("No room runs here, because {Problem}", shapes.Problem);
+                    warnAt = long.MaxValue;
+                }
+
+                await runtime.Clock.DelayAsync(FleetShapes.RetryDelay, ended).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static string Describe(List<Verdict> verdicts)
+    {
+        List<string> all = [.. verdicts.SelectMany(verdict => verdict.Problems)];
+        var rest = all.Count > MaxShownProblems ? $" There are {all.Count - MaxShownProblems} more." : "";
+        return Wording.WithoutControls(string.Join(' ', all.Take(MaxShownProblems)) + rest);
+    }
+
+    private static string Describe(RoomType type, string subject, Lack lack) =>
+        $"The {subject} of the room type {type.Name} {lack.Problem}{(subject == ShapeRecord.State ? " A migration with IMigrateState works too." : "")}";
+
+    private static bool IsFoundByUse(string subject) => subject != ShapeRecord.State && !subject.StartsWith(ShapeRecord.Call, StringComparison.Ordinal);
+
+    /// <summary>Returns the result of a search, or what to assume for a store that cannot list its rooms.</summary>
+    private static async Task<T> SearchAsync<T>(Func<Task<T>> search, T assumed)
+    {
+        try
+        {
+            return await search().ConfigureAwait(false);
+        }
+        catch (NotSupportedException)
+        {
+            return assumed;
+        }
+    }
+
+    private async Task<bool> TryStoreAsync(Verdict verdict)
+    {
+        using var timeout = runtime.Clock.NewTimeout(FleetShapes.StepTimeout, ended);
+        if (verdict.Record is { } record
+            && !await shapes.TryWriteAsync(verdict.Type, record, verdict.Version, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        if (verdict.Problems.Count > 0)
+            log.Warning("The setting worker.acceptShapes has accepted the change {Change}. {Problems}", verdict.Change, Describe([verdict]));
+        return true;
+    }
+
+    private async Task<Verdict> JudgeAsync(RoomType type)
+    {
+        using var timeout = runtime.Clock.NewTimeout(FleetShapes.StepTimeout, ended);
+        var (stored, version) = await shapes.ReadAsync(type.Name, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+        Dictionary<string, JsonCarrier?> carriers = [];
+        var values = new StoredValues(runtime.Context, type, CarrierOnce, ended);
+
+        // Without a record, the rooms are from version 0.17 or earlier, and only they can show what has changed.
+        List<StoredValues.Finding> found = stored is null ? [.. await SearchAsync(values.SurveyAsync, assumed: []).ConfigureAwait(false)] : [];
+        var own = ShapesOf(type, (stored?.Subjects.Keys ?? []).Concat(found.Select(finding => finding.Subject)));
+        var record = stored ?? ShapeRecord.Empty;
+
+        // A build that has run before is a rollback, even if a later one was the first to use one of its jobs or entries.
+        var build = Shape.HashOf($"{type.Class} {type.Class.Module.ModuleVersionId}");
+        foreach (var (subject, shape) in own.Where(each => record.Builds.Contains(build) && IsFoundByUse(each.Key)))
+            record = record.With(subject, record.Subjects[subject].Beside(shape));
+        List<(string Subject, Lack Lack)> lacks =
+        [
+            .. own.SelectMany(each => record.Subjects.GetValueOrDefault(each.Key)?.LacksOf(each.Value) ?? [], (each, lack) => (each.Key, lack)),
+        ];
+
+        // Without rooms, the earlier shapes have left nothing. They are forgotten, so that they are checked if they come back.
+        if (lacks.Count > 0 && !await SearchAsync(() => values.HasRoomsAsync().AsTask(), assumed: true).ConfigureAwait(false))
+            (record, lacks) = (ShapeRecord.Empty, []);
+        foreach (var each in lacks.FindAll(each => each.Lack.IsHarmlessIfUnused))
+        {
+            var inSegments = each.Subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal);
+            if (!await SearchAsync(() => values.MayHaveAsync(each.Lack.Part.Name, inSegments).AsTask(), assumed: true).ConfigureAwait(false))
+                lacks.Remove(each);
+        }
+
+        lacks.AddRange(found.Where(finding => finding is { Lack: not null, IsDeclared: false }).Select(finding => (finding.Subject, finding.Lack!)));
+        var retired = lacks.Concat(found.Where(finding => finding.IsDeclared).Select(finding => (finding.Subject, Lack: finding.Lack!)))
+            .ToLookup(each => each.Subject, each => each.Lack);
+        foreach (var (subject, shape) in own)
+            record = record.With(subject, (record.Subjects.GetValueOrDefault(subject)?.Started(shape) ?? ShapeHistory.Of(shape)).Retiring(retired[subject]));
+        record = record.WithBuild(build);
+
+        // The rooms that a running release saves can change the paths of the lacks, but not their names.
+        var change = lacks.Select(each => $"{each.Subject} {own[each.Subject].Id} {each.Lack.Part.Name}").Distinct().Order(StringComparer.Ordinal);
+        return new(
+            type.Name,
+            ReferenceEquals(record, stored) ? null : record,
+            version,
+            [.. lacks.Select(each => Describe(type, each.Subject, each.Lack))],
+            FleetShapes.NameOf(type.Name, string.Join('\n', change)));
+
+        JsonCarrier? CarrierOnce(string subject) => carriers.TryGetValue(subject, out var known) ? known : carriers[subject] = CarrierOf(subject);
+    }
+
+    /// <summary>Returns this release's shapes of the state, of the calls, and of those jobs and entries that the type is known to have.</summary>
+    private Dictionary<string, Shape> ShapesOf(RoomType type, IEnumerable<string> subjects)
+    {
+        var own = type.MethodsByName.ToDictionary(method => ShapeRecord.Call + method.Key, method => Shape.Of(method.Value.Call.Written));
+        own[ShapeRecord.State] = type.State!.Shape;
+        foreach (var subject in subjects)
+        {
+            if (!own.ContainsKey(subject) && CarrierOf(subject) is { } carrier)
+                own[subject] = Shape.Of(carrier.Contract);
+        }
+
+        return own;
+    }
+
+    /// <returns><see langword="null"/> if this release has no such job or class of entries. Their use then fails with an error.</returns>
+    private JsonCarrier? CarrierOf(string subject)
+    {
+        if (subject.StartsWith(ShapeRecord.Job, StringComparison.Ordinal))
+            return runtime.Jobs.CarrierOf(subject[ShapeRecord.Job.Length..]);
+        var json = runtime.Types.Json;
+        return subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal)
+            && json.EntryClasses.ContractsOf(subject[ShapeRecord.Entry.Length..]) is [var entry]
+            ? json.EntryCarrierOf(entry.Type)
+            : null;
+    }
+}
