@@ -69,7 +69,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
             AddChildren(plan, room, depth + 1, mayAwait: way != Way.Job);
 
         // The keys of such inner calls matter only in a second run.
-        if (plan.Children.Exists(child => child.Varies || child.Occasion != Occasion.Always || (way == Way.Alarm && child.Way == Way.InnerCall)) && dice.Chance(0.5))
+        var needsRetry = plan.Children.Exists(child => child.Varies || child.Occasion != Occasion.Always || (way == Way.Alarm && child.Way == Way.InnerCall));
+        if (needsRetry && dice.Chance(0.5))
             plan.Verdicts.Enqueue(Verdict.ThrowsLate);
         AddVerdicts(plan, mayRefuse: !isBackground);
         return plan;
