@@ -29,7 +29,12 @@ internal static class KeyAnswers
         var table = room.Loaded.Keys.Table;
         var now = room.Context.Node.Now;
         foreach (var id in envelope.Released)
-            table.Release(id, EndOfAttempts(room.Context, request));
+        {
+            var expires = EndOfAttempts(room.Context, request);
+            table.Release(id, expires);
+            StoredJournal.Release(table, id, now, expires);
+        }
+
         var status = table.Find(key, now, out var first);
         if (first is null && key.Origin == KeyOrigin.Inherited && (first = table.Get(key.InRound(envelope.Round).Id, now)) is not null)
             status = KeyStatus.Repeated;
@@ -57,9 +62,10 @@ internal static class KeyAnswers
 
         // The position of a one-way call shows that it has run. Its key is only for its nested calls.
         var key = request.Body is OneWayRequest ? null : request.Body.Envelope?.Key;
-        if (key is { Origin: KeyOrigin.Inherited } && !changesRecord && turn.Publications is null && request.Nested is not { MayHaveEffects: true })
+        var hasOnlyRead = !changesRecord && turn.Publications is null && request.Nested is not { MayHaveEffects: true };
+        if (hasOnlyRead && key is { Origin: KeyOrigin.Inherited or KeyOrigin.OneWay })
         {
-            key = key.InRound(request.Body.Envelope!.Round);
+            key = key.IsRequired ? key.InRound(request.Body.Envelope!.Round) : key;
             turn.NoteOnlyRead();
         }
 

@@ -42,7 +42,9 @@ internal static class RunJournals
         calls.Close(isAbandoned: false);
         if (calls.Stored.Expires == 0)
             return;
-        if (changesRecord && turn.Reply is not { HasOnlyRead: true })
+
+        // Under an alarm, an empty journal would take space for a day.
+        if ((changesRecord && turn.Reply is not { HasOnlyRead: true }) || calls is { Run.IsOfAlarm: true, MayHaveEffects: false })
             calls.Stored.Remove(room.Keys.Table);
         else if (!calls.MayHaveEffects)
             calls.Stored.Replace(room.Keys.Table, calls.Run.Key, [], context.Node.Now);
@@ -55,7 +57,7 @@ internal static class RunJournals
             return;
         calls.Stored.Replace(room.Keys.Table, calls.Run.Key, journal.Summarize(), context.Node.Now);
         if (!journal.MayHaveEffects)
-            SetSafeUntil(room, turn, 0);
+            SetSafeUntil(room, turn, 0, replaces: journal.IsOfRetry);
 
         // A plain call runs again only if its reply is lost, and its targets then have the outcomes.
         if (calls.Run.Key.Origin != KeyOrigin.Attempts)
@@ -63,11 +65,12 @@ internal static class RunJournals
     }
 
     /// <summary>The fleet retries alarms and one-way calls after any outage. The record therefore tells when their journal has expired.</summary>
-    private static void SetSafeUntil(LoadedRoom room, RoomTurn turn, long time)
+    /// <remarks>An alarm otherwise keeps a time from before its turn, which a run of version 0.17 may have set without a journal.</remarks>
+    private static void SetSafeUntil(LoadedRoom room, RoomTurn turn, long time, bool replaces = false)
     {
         if (turn.Request?.Body is OneWayRequest call)
             room.Relations = room.Relations.WithSafeUntil(call.Position, time);
-        else if (turn.Kind == TurnKind.Alarm && turn.Record.Alarms[turn.Name] is { SafeUntil: 0 } alarm)
+        else if (turn.Kind == TurnKind.Alarm && turn.Record.Alarms[turn.Name] is var alarm && (replaces || alarm.SafeUntil == 0))
             room.Record = room.Record with { Alarms = room.Record.Alarms.SetItem(turn.Name, alarm with { SafeUntil = time }) };
     }
 }

@@ -31,6 +31,9 @@ internal sealed class Journal
     private readonly Dictionary<UInt128, JournalEntry> _entries = [];
     private readonly HashSet<UInt128> _unrepeated = [];
 
+    // The changes of the earlier runs. One can turn out to be a read, which a retry must still make before the later ones.
+    private readonly HashSet<UInt128> _earlier = [];
+
     // The outcomes since the last change. They must be stored only if another change follows, which may depend on them.
     private readonly HashSet<UInt128> _recent = [];
     private List<JournalEntry> _unsaved = [];
@@ -50,12 +53,16 @@ internal sealed class Journal
         foreach (var entry in _entries.Values.Where(entry => entry.Change is not null))
         {
             _unrepeated.Add(entry.Id);
+            _earlier.Add(entry.Id);
             LongestDelay = Math.Max(LongestDelay, entry.Change!.Delay);
         }
     }
 
     /// <summary>Whether a call of any run may have taken effect, or still may.</summary>
     public bool MayHaveEffects => _changes > 0;
+
+    /// <summary>Whether the earlier runs have left changes.</summary>
+    public bool IsOfRetry => _earlier.Count > 0;
 
     /// <summary>Whether this run has learnt more about the changes than was stored before it.</summary>
     public bool HasNews { get; private set; }
@@ -123,13 +130,15 @@ internal sealed class Journal
     /// <summary>Returns all that a retry needs, once this run has ended. That is nothing if no room has changed.</summary>
     public List<JournalEntry> Summarize()
     {
-        var needed = _entries.Values.Where(entry => MayHaveEffects && (entry.Change is not null || (entry.Reply is not null && !_recent.Contains(entry.Id))));
+        var needed = _entries.Values.Where(entry => MayHaveEffects && (entry.Change is not null || (entry.Reply is not null && PrecedesChange(entry.Id))));
 
         // The targets still have the replies that do not fit.
         return needed.Sum(entry => (long)entry.Bytes) <= MaxBytes
             ? [.. needed]
             : [.. needed.Select(entry => _recent.Contains(entry.Id) ? entry with { Reply = null } : entry)];
     }
+
+    private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);
 
     private void Set(JournalEntry entry)
     {

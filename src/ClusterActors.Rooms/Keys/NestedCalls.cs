@@ -26,7 +26,7 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 /// A call takes the first of these ways that applies (R20):
 /// <list type="number">
 /// <item>It gets its recorded reply.</item>
-/// <item>A query is sent, and its reply is stored with the next change.</item>
+/// <item>A query is sent after the changes before it, and its reply is stored with the next change.</item>
 /// <item>A recorded change is sent again with its key, unless its target may have forgotten that.</item>
 /// <item>A new change is held until the run has repeated all recorded ones. It is then recorded, and leaves when that is durable.</item>
 /// </list>
@@ -40,7 +40,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
 
         public string Call => call;
 
-        /// <summary>The change of an earlier try, which may have happened whatever becomes of this one.</summary>
+        /// <summary>The change of an earlier try, which may have happened unless this one only reads.</summary>
         public JournalChange? Earlier => earlier;
 
         /// <summary>Completes when the call may leave. Its continuation runs inline, so that calls leave in their order.</summary>
@@ -68,6 +68,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private List<Step> _leaving = [];
     private Journal _journal;
     private Task _departures;
+    private int _expiredHolds;
     private bool _isClosed;
     private volatile bool _mayHaveEffects;
     private volatile bool _isSettled;
@@ -233,10 +234,10 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         Task<TReply> reply;
         if (recorded is not null)
             reply = Replay<TReply>(call, recorded, mayHaveHappened: earlier is not null);
-        else if (call.IsQuery || _isClosed)
+        else if (_isClosed)
             reply = SendAsync<TReply>(call.IsQuery ? Run.EarlierSaves : _departures, step, call, cancellation);
         else
-            reply = SendAsync<TReply>(Admit(step), step, call, cancellation);
+            reply = SendAsync<TReply>(call.IsQuery ? Follow(step) : Admit(step), step, call, cancellation);
         if (_held.Count > 0 && _journal.Unrepeated is null)
         {
             _held.ForEach(Record);
@@ -287,6 +288,15 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         }
     }
 
+    /// <summary>Returns when a query may leave, so that it overtakes no recorded change.</summary>
+    private Task Follow(Step query)
+    {
+        if (_leaving.Count == 0)
+            return _departures;
+        _leaving.Add(query);
+        return query.MayLeave.Task;
+    }
+
     /// <summary>Records a change or holds it, and returns when it may leave.</summary>
     private Task Admit(Step step)
     {
@@ -296,8 +306,10 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         }
         else
         {
+            // A loop can catch the failure of each held call. Its waits must leave it time to end.
+            var time = Math.Min((Run.Deadline - _context.Clock.Now) * 3 / 4, MinHoldTime + (2 * _journal.LongestDelay));
             _held.Add(step);
-            _ = ExpireAsync(step, Math.Clamp((Run.Deadline - _context.Clock.Now) * 3 / 4, 1, MinHoldTime + (2 * _journal.LongestDelay)));
+            _ = ExpireAsync(step, Math.Max(time >> (3 * Math.Min(_expiredHolds, 10)), 1));
         }
 
         return step.MayLeave.Task;
@@ -330,8 +342,9 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             + "which is the limit. Return smaller replies, or split the work into several calls.");
     }
 
-    private RoomException FailureOfHeld(Step step) =>
-        Diverged($"The retry cannot make {step.Call}, because it has not repeated {_journal.Unrepeated!.Call}, which an earlier run has made. {Remedy}");
+    private RoomException FailureOfHeld(Step step) => Diverged(
+        $"The retry cannot make {step.Call}, because it has not repeated {_journal.Unrepeated!.Call}, which an earlier run has made. {Remedy} "
+        + "If that run has caught a failure of this call and continued, stop at the failure instead.");
 
     private async Task ExpireAsync(Step step, long milliseconds)
     {
@@ -341,6 +354,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             if (!_held.Remove(step))
                 return;
             step.Failure = FailureOfHeld(step);
+            _expiredHolds++;
         }
 
         step.MayLeave.TrySetException(step.Failure);
@@ -370,7 +384,8 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
 
             // Any other failure may be over in a retry.
             var outcome = reply is not null && (reply.Status == RoomStatus.Done || CallFailures.IsRefusal(reply)) ? reply : null;
-            _journal.End(new JournalEntry(step.Id, mayHaveEffects ? _journal.ChangeOf(step.Id) : step.Earlier, outcome));
+            var change = mayHaveEffects ? _journal.ChangeOf(step.Id) : reply is { HasOnlyRead: true } ? null : step.Earlier;
+            _journal.End(new JournalEntry(step.Id, change, outcome));
             _mayHaveEffects = _journal.MayHaveEffects;
         }
     }

@@ -63,6 +63,15 @@ internal sealed class StoredJournal(UInt128 place)
         return new Journal(entries) is { MayHaveEffects: true } journal ? (stored, journal) : null;
     }
 
+    /// <summary>Lets the journal of a nested call expire early, like its key. See <see cref="KeyTable.Release"/>.</summary>
+    public static void Release(KeyTable table, UInt128 keyId, long now, long expires)
+    {
+        var place = Series ^ keyId;
+        var current = table.Get(place, now)?.Expires;
+        for (var index = 0u; table.Get(place ^ index, now) is { } part && part.Expires == current; index++)
+            table.Release(part.Place, expires);
+    }
+
     /// <summary>Adds entries to the room's next write.</summary>
     /// <param name="table">The room's keys.</param>
     /// <param name="outer">The key of the request or alarm.</param>

@@ -99,7 +99,7 @@ internal sealed record RoomReply(RoomCallId Id, RoomStatus Status, byte[] Json)
     /// <summary>Whether access rules have denied the caller. A stored receipt does not have it.</summary>
     public bool IsDenial { get; init; }
 
-    /// <summary>Whether a nested call has just run, and was recorded although it has changed nothing.</summary>
+    /// <summary>Whether a nested call has just run and changed nothing, although it may be recorded. No earlier run has used its key either.</summary>
     public bool HasOnlyRead { get; init; }
 
     /// <summary>Whether the call has published or called another room, so that it must not start anew. It is not serialized.</summary>

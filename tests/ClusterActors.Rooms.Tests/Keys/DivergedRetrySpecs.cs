@@ -14,10 +14,19 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
     /// <summary>Real time, in which a held call does not wait its five seconds for a parallel branch.</summary>
     private sealed class Impatient : TimeProvider
     {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime.TotalSeconds is >= 5 and < 10 ? TimeSpan.FromMilliseconds(1) : dueTime, period);
+        private int _skipped;
+
+        public int Skipped => _skipped;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var isHold = dueTime.TotalSeconds is >= 5 and < 10;
+            Interlocked.Add(ref _skipped, isHold ? 1 : 0);
+            return base.CreateTimer(callback, state, isHold ? TimeSpan.FromMilliseconds(1) : dueTime, period);
+        }
     }
 
+    private readonly Impatient _time = new();
     private readonly RoomHarness _rooms;
     private readonly Run _charge;
     private int _runs;
@@ -25,7 +34,7 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
     public DivergedRetrySpecs()
     {
         var script = new Script();
-        _rooms = new RoomHarness(script: script, services: services => script.AddTo(services.AddSingleton(new RoomClock(new Impatient()))));
+        _rooms = new RoomHarness(script: script, services: services => script.AddTo(services.AddSingleton(new RoomClock(_time))));
         _charge = script.Step(room => room.Add());
     }
 
@@ -110,6 +119,27 @@ public sealed class DivergedRetrySpecs : IAsyncLifetime
         await _rooms.Room.CallOnceAsync(order, "k");
 
         Assert.Equal(2, await ChargesAsync());
+    }
+
+    [Fact]
+    public async Task A_retry_waits_long_only_once_for_calls_whose_failures_the_first_run_has_caught()
+    {
+        var broken = _rooms.Script.Step(_ => throw new IOException("The member's disk is full."));
+        List<Exception?> failures = [];
+        var notify = _rooms.Script.Step(async (room, cancel) =>
+        {
+            for (var member = 0; member < 10; member++)
+                failures.Add(await Record.ExceptionAsync(() => room.Other($"member-{member}").CallAsync(broken, cancel)));
+            await room.Other("b").CallAsync(_charge, cancel);
+            return ++_runs == 1 ? throw new IOException("The mail server does not reply.") : "";
+        });
+        await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.CallOnceAsync(notify, "k"));
+
+        await _rooms.Room.CallOnceAsync(notify, "k");
+
+        Assert.InRange(_time.Skipped, 1, 5);
+        Assert.Contains("has caught a failure of this call", failures[^1]!.Message, StringComparison.Ordinal);
+        Assert.Equal(1, await ChargesAsync());
     }
 
     [Fact]
