@@ -32,15 +32,20 @@ internal sealed record ServiceCatalog(IServiceCollection Services)
     private ServiceRegistration[] Search((Type Requested, object? Key) request)
     {
         var service = ElementOf(request.Requested) ?? request.Requested;
+
+        // A list that is registered as a whole hides the registrations of its items.
+        if (service != request.Requested && Services.Any(descriptor => descriptor.ServiceType == request.Requested))
+            return [];
         var open = service.IsGenericType ? service.GetGenericTypeDefinition() : null;
         var matches = Services
-            .Where(descriptor => (descriptor.ServiceType == service || descriptor.ServiceType == open) && Equals(descriptor.ServiceKey, request.Key))
-            .OrderBy(descriptor => descriptor.ServiceType == service);
+            .Where(descriptor => (descriptor.ServiceType == service || descriptor.ServiceType == open) && Equals(descriptor.ServiceKey, request.Key));
 
-        // A single service comes from the last registration, and a closed type wins over an open one.
+        // A single service comes from the last registration, and a closed type wins over an open one. A list keeps the order of registration.
+        if (service == request.Requested)
+            matches = matches.OrderBy(descriptor => descriptor.ServiceType == service).TakeLast(1);
         return
         [
-            .. (service == request.Requested ? matches.TakeLast(1) : matches).Select(descriptor => new ServiceRegistration(
+            .. matches.Select(descriptor => new ServiceRegistration(
                 descriptor.Lifetime, Close(descriptor.IsKeyedService ? descriptor.KeyedImplementationType : descriptor.ImplementationType, service))
             {
                 Factory = descriptor.IsKeyedService

@@ -17,6 +17,9 @@ internal sealed class RoomScope(IServiceProvider root) : IKeyedServiceProvider, 
     /// <summary>A scoped service that the object has got, and that may keep the changes of a failed turn.</summary>
     public Type? Scoped { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
+    // Another container, such as Autofac, can replace or decorate the services of the catalog.
+    private bool IsStandard => _scope.ServiceProvider.GetType().Assembly == typeof(ServiceProvider).Assembly;
+
     /// <summary>Whether a scoped service holds no changes.</summary>
     public static bool IsReadOnly(Type service) => service.IsGenericType && service.GetGenericTypeDefinition() == typeof(IOptionsSnapshot<>);
 
@@ -29,7 +32,7 @@ internal sealed class RoomScope(IServiceProvider root) : IKeyedServiceProvider, 
             (service as IDisposable)?.Dispose();
     }
 
-    public object? GetService(Type serviceType) => serviceType == typeof(IServiceProvider)
+    public object? GetService(Type serviceType) => serviceType == typeof(IServiceProvider) && IsStandard
         ? this
         : Create(serviceType, key: null) ?? _scope.ServiceProvider.GetService(serviceType);
 
@@ -54,7 +57,7 @@ internal sealed class RoomScope(IServiceProvider root) : IKeyedServiceProvider, 
         var registrations = _catalog.Find(requested, key);
         if (!IsReadOnly(requested) && Array.Exists(registrations, each => each.Lifetime == ServiceLifetime.Scoped))
             Scoped = requested;
-        if (!Array.TrueForAll(registrations, each => CanCreate(each, key)))
+        if (!IsStandard || !Array.TrueForAll(registrations, each => CanCreate(each, key)))
             return null;
         if (ServiceCatalog.ElementOf(requested) is not { } element)
             return registrations is [var only] ? Create(only) : null;
