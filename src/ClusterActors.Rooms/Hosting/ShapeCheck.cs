@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Hosting;
 /// <summary>Compares the shapes of a starting worker with the stored ones, and stores them if the worker may run (R21).</summary>
 /// <param name="runtime">The worker's rooms.</param>
 /// <param name="shapes">The stored shapes.</param>
-/// <param name="log">Gets an accepted change, and a long wait.</param>
+/// <param name="log">Gets an accepted change.</param>
 /// <param name="ended">Cancelled when the node has ended.</param>
 internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggingAdapter log, CancellationToken ended)
 {
@@ -25,7 +25,7 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
     private const int MaxShownProblems = 20;
 
     // The fleet store first replies when enough workers have started and have elected a leader.
-    private static readonly TimeSpan WarnAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan GiveUpRoomsAfter = TimeSpan.FromMinutes(1);
 
     /// <summary>Repeats the check until the store has replied.</summary>
     /// <param name="onWait">Called when the <see cref="FleetShapes.Problem"/> has a new cause.</param>
@@ -34,7 +34,7 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
     public async Task<string?> RunAsync(Action onWait)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var warnAt = runtime.Clock.Uptime + (long)WarnAfter.TotalMilliseconds;
+        var giveUpAt = runtime.Clock.Uptime + (long)GiveUpRoomsAfter.TotalMilliseconds;
         while (true)
         {
             try
@@ -59,12 +59,10 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
                 var cause = failure is OperationCanceledException ? "the store did not reply" : failure.Message;
                 shapes.Problem = $"this worker cannot compare its room types with the stored ones yet: {cause}";
                 onWait();
-                if (runtime.Clock.Uptime >= warnAt)
-                {
-                    log.Warning("No room runs here, because {Problem}", shapes.Problem);
-                    warnAt = long.MaxValue;
-                }
 
+                // The probe of the store tolerates one partition that is down, and that can be the one with the shapes.
+                if (runtime.Clock.Uptime >= giveUpAt)
+                    runtime.Hosting.Change(state => state.Outage is null ? state with { Survey = shapes.Problem } : state);
                 await runtime.Clock.DelayAsync(FleetShapes.RetryDelay, ended).ConfigureAwait(false);
             }
         }

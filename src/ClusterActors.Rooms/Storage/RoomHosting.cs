@@ -14,7 +14,7 @@ internal sealed record StoreClaim(string? StoreId, bool IsAccepted);
 /// <param name="Conflict">Why the store is not the fleet's.</param>
 internal sealed record HostingState(string? StoreId, bool IsAccepted, string? Outage = null, string? Conflict = null)
 {
-    /// <summary>What a long check of this worker's shapes is doing.</summary>
+    /// <summary>What a long check of this worker's shapes is doing, or waiting for.</summary>
     public string? Survey { get; init; }
 
     /// <summary>Why this worker gives its rooms to others.</summary>

@@ -10,10 +10,12 @@ using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -289,6 +291,29 @@ public sealed partial class ShapeCheckSpecs
         shapes.EndCheck(refusal: null);
 
         Assert.Equal("Credit { Balance = 100 }", await call);
+    }
+
+    [Fact]
+    public async Task A_worker_that_cannot_read_the_shapes_for_long_gives_its_rooms_to_others_until_it_can()
+    {
+        var clock = new FakeTimeProvider();
+        await using var rooms = new RoomHarness(_store, services: services => services.AddSingleton(new RoomClock(clock)).AddRoom<ShopRoom<Credit>>());
+        var shapes = new FleetShapes(rooms.Store, rooms.Runtime.Clock, "", default);
+        rooms.Store.Outage = new IOException("its partition is away");
+
+        var check = new ShapeCheck(rooms.Runtime, shapes, NoLogger.Instance, default).RunAsync(() => clock.Advance(TimeSpan.FromMinutes(1)));
+
+        await Eventually.HoldsAsync(() => rooms.Runtime.Hosting.State.Problem is not null, "the worker gives up its rooms");
+        Assert.Contains("its partition is away", rooms.Runtime.Hosting.State.Problem, StringComparison.Ordinal);
+        rooms.Store.Outage = null;
+        await Eventually.HoldsAsync(HasEnded, "the check ends");
+        Assert.Equal((null, null), (await check, rooms.Runtime.Hosting.State.Problem));
+
+        bool HasEnded()
+        {
+            clock.Advance(FleetShapes.RetryDelay);
+            return check.IsCompleted;
+        }
     }
 
     [Fact]
