@@ -54,6 +54,10 @@ internal sealed class JsonCarrier
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
     public byte[] Write(object? value) => JsonText.Compact(TryWriteNames(value) ?? WriteWith(Contract, value));
 
+    /// <summary>Writes the state of a room. It has the names of enums by its options.</summary>
+    /// <exception cref="RefusedException">As for <see cref="Write(object?)"/>, or a collection has changed while it was shared.</exception>
+    public byte[] WriteState(object state, SharedCollections? shared) => JsonText.Compact(WriteWith(Contract, state, shared: shared));
+
     /// <summary>Writes a value for the keys of calls, exactly as version 0.11 has: with the user's escapes, and with numbers for enums.</summary>
     /// <exception cref="RefusedException">The value cannot be written, or would come back different or unreadable.</exception>
     public byte[] WriteEscaped(object? value) => WriteWith(ForKeys, value);
@@ -109,17 +113,19 @@ internal sealed class JsonCarrier
         }
     }
 
-    private byte[] WriteWith(JsonTypeInfo contract, object? value, bool mustCheck = false)
+    private byte[] WriteWith(JsonTypeInfo contract, object? value, bool mustCheck = false, SharedCollections? shared = null)
     {
         byte[] bytes;
         Difference? difference = null;
+        Dictionary<object, object>? copies = null;
         try
         {
             bytes = JsonSerializer.SerializeToUtf8Bytes(value, contract);
             if (mustCheck || NeedsCheck(value, bytes))
             {
                 var copy = JsonSerializer.Deserialize(bytes, contract);
-                difference = _isState ? _json.Comparer.CompareWithReferences(value, copy) : _json.Comparer.Compare(value, copy);
+                copies = shared?.Copies;
+                difference = _isState ? _json.Comparer.CompareWithReferences(value, copy, ref copies) : _json.Comparer.Compare(value, copy);
             }
         }
         catch (Exception failure) when (!OutOfMemory.HasCaused(failure))
@@ -130,6 +136,7 @@ internal sealed class JsonCarrier
 
         if (difference is not null)
             throw new RefusedException(RoomStatus.Failed, $"The {_role} {Contract.Type.Name}{difference.Path} {difference.Problem}.");
+        shared?.Copies = copies;
         return _json == _application ? bytes : ForOlderVersions(value, bytes);
     }
 

@@ -3,11 +3,24 @@ using System.Reflection;
 
 namespace ClusterActors.Rooms.Json;
 
-/// <summary>The mutable objects that one comparison has met in a state, each with its copy. It finds an object that has two copies.</summary>
-/// <remarks>The copies decide, so a reference that a constructor, a callback or the serializer restores is no problem.</remarks>
-/// <param name="wanted">An object at whose first place the comparison is to stop, to learn that path.</param>
-internal sealed class MutableObjects(object? wanted = null)
+/// <summary>The collections that had several places in a room's state at its last save. It belongs to one room's object.</summary>
+internal sealed class SharedCollections
 {
+    /// <summary>Each of them with a copy from that save; <see langword="null"/> if there are none.</summary>
+    public Dictionary<object, object>? Copies { get; set; }
+}
+
+/// <summary>The mutable objects that one comparison has met in a state, each with its copy. It finds an object that has two copies.</summary>
+/// <remarks>
+/// The copies decide, so a reference that a constructor, a callback or the serializer restores is no problem. Records often share a collection
+/// that they never change, so a collection that no mutable object holds counts only once it has changed.
+/// </remarks>
+/// <param name="hasChanged">Whether a collection has changed since the last save, at which it was shared too.</param>
+/// <param name="wanted">An object at whose first place the comparison is to stop, to learn that path.</param>
+internal sealed class MutableObjects(Predicate<object> hasChanged, object? wanted = null)
+{
+    private readonly record struct Met(object Copy, bool IsWritable, bool IsHeld, bool IsShared);
+
     private const int FSharpKindMask = 31;
     private const int FSharpRecordKind = 2;
 
@@ -20,10 +33,14 @@ internal sealed class MutableObjects(object? wanted = null)
         typeof(IReadOnlyDictionary<,>),
     ];
 
-    private OrderedDictionary<object, (object Copy, bool IsWritable)>? _copies;
+    private OrderedDictionary<object, Met>? _copies;
+    private bool _hasShared;
 
     /// <summary>The last object that has had two copies.</summary>
     public object? Shared { get; private set; }
+
+    /// <summary>Whether the comparison is in a member of a mutable object, and not in the items of a collection there.</summary>
+    public bool IsHeld { get; set; }
 
     public int Count => _copies?.Count ?? 0;
 
@@ -47,14 +64,26 @@ internal sealed class MutableObjects(object? wanted = null)
         var isWritable = declared is not { IsInterface: true }
             || !ReadOnlyViews.Contains(declared.IsGenericType ? declared.GetGenericTypeDefinition() : declared);
         _copies ??= new(ReferenceEqualityComparer.Instance);
-        if (_copies.TryAdd(value, (copy, isWritable)))
+        if (_copies.TryAdd(value, new(copy, isWritable, IsHeld, IsShared: false)))
             return null;
         var first = _copies[value];
         if (first.Copy == copy || !(first.IsWritable || isWritable))
             return null;
+        if (!first.IsHeld && !IsHeld && value is IEnumerable && RoomContracts.IsFramework(value.GetType()) && (first.IsShared || !hasChanged(value)))
+        {
+            _copies[value] = first with { IsShared = true };
+            _hasShared = true;
+            return null;
+        }
+
         Shared = value;
         return Split;
     }
+
+    /// <summary>Returns the <see cref="SharedCollections.Copies"/>.</summary>
+    public Dictionary<object, object>? CopiesOfShared() => _hasShared
+        ? new(_copies!.Where(each => each.Value.IsShared).Select(each => KeyValuePair.Create(each.Key, each.Value.Copy)), ReferenceEqualityComparer.Instance)
+        : null;
 
     /// <summary>Forgets the latest objects, which were paired with the wrong copies.</summary>
     public void KeepFirst(int count)

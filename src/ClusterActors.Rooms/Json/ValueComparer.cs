@@ -58,18 +58,25 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     public Difference? Compare(object? value, object? copy) => Compare(value, copy, mutable: null);
 
     /// <summary>Like <see cref="Compare(object?, object?)"/>, but a mutable object that has become two objects is a difference too.</summary>
-    public Difference? CompareWithReferences(object? value, object? copy)
+    /// <param name="value">The state.</param>
+    /// <param name="copy">Its copy.</param>
+    /// <param name="copies">The <see cref="SharedCollections.Copies"/> of the last save. Those of this one replace them.</param>
+    public Difference? CompareWithReferences(object? value, object? copy, ref Dictionary<object, object>? copies)
     {
-        var mutable = new MutableObjects();
+        var earlier = copies;
+        var mutable = new MutableObjects(HasChanged);
         var difference = Compare(value, copy, mutable);
+        copies = mutable.CopiesOfShared();
         if (difference?.Problem != MutableObjects.Split.Problem || mutable.Shared is not { } shared)
             return difference;
-        var first = Compare(value, copy, new MutableObjects(wanted: shared));
+        var first = Compare(value, copy, new MutableObjects(HasChanged, wanted: shared));
         return difference with
         {
             Problem = $"is the same mutable object as {value!.GetType().Name}{first?.Path}, and they would come back as two objects. "
                 + "Keep it in one place and refer to it by an id, store a copy, or make it immutable",
         };
+
+        bool HasChanged(object collection) => earlier?.GetValueOrDefault(collection) is { } before && Compare(collection, before) is not null;
     }
 
     /// <summary>Whether the declaration of a type shows that its values need no comparison, unless they are of a derived type.</summary>
@@ -227,10 +234,12 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
 
     private Difference? CompareFields(object value, object copy, Shape shape, ref CycleGuard trail)
     {
+        var isHeld = shape.IsMutable || trail.Mutable?.IsHeld == true;
         foreach (var field in shape.Fields)
         {
             // The fields of a collection are its own business. It counts as mutable if it offers a way to change them.
             var declared = shape.Item is null ? field.FieldType : typeof(IEnumerable);
+            trail.Mutable?.IsHeld = isHeld;
             if (Compare(field.GetValue(value), field.GetValue(copy), declared, ref trail) is { } difference)
                 return difference.Under($".{NameOf(field)}");
         }
@@ -269,6 +278,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     {
         foreach (DictionaryEntry entry in entries)
         {
+            trail.Mutable?.IsHeld = false;
             if (Compare(entry.Value, others[entry.Key], declared, ref trail) is { } difference)
                 return difference.Under($"[{entry.Key}]");
         }
@@ -280,6 +290,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     {
         for (var index = 0; index < items.Count; index++)
         {
+            trail.Mutable?.IsHeld = false;
             if (Compare(items[index], copies[index], declared, ref trail) is { } difference)
                 return difference.Under($"[{index}]");
         }

@@ -79,11 +79,12 @@ internal sealed class StateFormat
     /// <summary>Serializes a state.</summary>
     /// <param name="state">The state.</param>
     /// <param name="layout">What to keep of the state before.</param>
+    /// <param name="shared">The collections that the state before has shared. The save updates them.</param>
     /// <exception cref="RefusedException">The state would not come back unchanged.</exception>
-    public byte[] Write(object state, StateLayout? layout)
+    public byte[] Write(object state, StateLayout? layout, SharedCollections? shared = null)
     {
         var carrier = layout is null || layout.Dialect == _json ? _carrier : CarrierOf(_json.Dialects.Like(layout.Dialect));
-        var bytes = carrier.Write(state);
+        var bytes = carrier.WriteState(state, shared);
         if (layout?.Json is not { } previous)
             return bytes;
         var stored = RoomJson.Parse(previous);

@@ -29,6 +29,8 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
     /// <summary>Its state after its last turn; <see langword="null"/> if that is not known, or cannot change in place.</summary>
     public StateSnapshot? Snapshot { get; set; }
 
+    public SharedCollections Shared => field ??= new();
+
     public Room Create()
     {
         var scope = type.NeedsServices ? new RoomScope(context.Services) : null;

@@ -40,7 +40,7 @@ internal readonly struct TurnState
             return null;
         }
 
-        var json = _format.Write(state, _turn.Layout);
+        var json = _format.Write(state, _turn.Layout, _format.Changes is null ? null : _turn.Object.Shared);
         _turn.Object.Snapshot = _turn.Layout is null ? _format.Changes?.Keep(state, json, _before) : null;
         return json;
     }

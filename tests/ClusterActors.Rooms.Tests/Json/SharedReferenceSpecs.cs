@@ -8,7 +8,7 @@ using Microsoft.FSharp.Core;
 
 namespace ClusterActors.Rooms.Tests;
 
-/// <summary>A state cannot have two references to one mutable object, because they would come back as two objects.</summary>
+/// <summary>A state cannot have two references to an object that changes, because they would come back as two objects.</summary>
 public class SharedReferenceSpecs
 {
     private sealed record Patient
@@ -63,6 +63,79 @@ public class SharedReferenceSpecs
         protected override Ward Initial() => new();
     }
 
+    private sealed class Cursor<T>(T first)
+    {
+        public T First { get; set; } = first;
+
+        public T Second { get; set; } = first;
+    }
+
+    private sealed record Item(string[] Tags);
+
+    private sealed record Cart(List<Item> Items, List<Item>? Previous = null);
+
+    private sealed record Add : IRoomCall;
+
+    private sealed record Remember(bool Forgets = false) : IRoomCall;
+
+    [Room("cart")]
+    private sealed class CartRoom : Room<Cart>
+    {
+        private static readonly string[] DefaultTags = ["new"];
+
+        public void Handle(Add call) => State.Items.Add(new(DefaultTags));
+
+        public void Handle(Remember call) => Save(State with { Previous = call.Forgets ? null : State.Items });
+
+        protected override Cart Initial() => new([]);
+    }
+
+    [Fact]
+    public async Task Records_may_share_a_collection_that_does_not_change_meanwhile()
+    {
+        await using var room = TestRoom.Start<CartRoom>();
+
+        foreach (var call in new IRoomCall[] { new Add(), new Add(), new Remember(), new Remember(), new Remember(Forgets: true), new Add(), new Remember() })
+            await room.CallAsync(call);
+
+        var cart = await room.GetStateAsync<Cart>();
+        Assert.Equal((3, 3), (cart!.Items.Count, cart.Previous!.Count));
+    }
+
+    [Fact]
+    public async Task A_change_of_a_shared_collection_fails_and_names_both_paths()
+    {
+        await using var room = TestRoom.Start<CartRoom>();
+        await room.CallAsync(new Remember());
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => room.CallAsync(new Add()));
+
+        Assert.Contains("Cart.Previous is the same mutable object as Cart.Items", failure.Message, StringComparison.Ordinal);
+        Assert.Empty((await room.GetStateAsync<Cart>())!.Items);
+    }
+
+    [Fact]
+    public void Each_kind_of_collection_may_be_shared_until_it_changes()
+    {
+        AssertRefusedAfter(new List<int>(), list => list.Add(1));
+        AssertRefusedAfter(new int[1], array => array[0]++);
+        AssertRefusedAfter(new byte[1], bytes => bytes[0]++);
+        AssertRefusedAfter(new Dictionary<string, int>(), entries => entries["a"] = 1);
+        AssertRefusedAfter(new HashSet<int> { 2, 1 }, set => set.Remove(1));
+        AssertRefusedAfter(new Queue<int>(), queue => queue.Enqueue(1));
+        AssertRefusedAfter(new JsonObject(), json => json["a"] = 1);
+        AssertRefusedAfter(new Item(["a"]), item => item.Tags[0] = "b");
+
+        static void AssertRefusedAfter<T>(T value, Action<T> change)
+        {
+            var (carrier, shared) = (CarrierOf<Pair<T>>(), new SharedCollections());
+            Assert.Equal(carrier.WriteState(Twice(value), shared), carrier.WriteState(Twice(value), shared));
+            change(value);
+            var failure = Assert.ThrowsAny<Exception>(() => carrier.WriteState(Twice(value), shared));
+            Assert.Contains("is the same mutable object as", failure.Message, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task The_save_fails_and_names_both_paths()
     {
@@ -82,17 +155,16 @@ public class SharedReferenceSpecs
         List<int> list = [1];
         var bed = new Bed(1, new());
 
-        AssertRefused(Twice(new List<int>()));
-        AssertRefused(Twice(new int[1]));
-        AssertRefused(Twice(new byte[1]));
-        AssertRefused(Twice(new Dictionary<string, int>()));
-        AssertRefused(Twice(new Queue<int>()));
-        AssertRefused(Twice(new JsonObject()));
+        AssertRefused(new Cursor<List<int>>([]));
+        AssertRefused(new Cursor<Item>(new(["a"])));
+        AssertRefused(new Cursor<byte[]>([1]));
+        AssertRefused(new Cursor<JsonObject>([]));
+        AssertRefused(Twice(new List<Patient> { new() }));
         AssertRefused(Twice(bed));
         AssertRefused(Twice<Visitor>(new Patient()));
         AssertRefused(Twice<IReadOnlyList<Patient>>([new()]));
         AssertRefused(Twice(ImmutableArray.Create(new Patient())));
-        AssertRefused(Tuple.Create<List<int>, IReadOnlyList<int>>(list, list));
+        AssertRefused(Tuple.Create<Cursor<List<int>>, IReadOnlyList<int>>(new(list) { Second = [] }, list));
         AssertRefused(new Dictionary<string, Bed> { ["a"] = bed, ["b"] = bed with { Number = 2 } });
     }
 
@@ -100,8 +172,10 @@ public class SharedReferenceSpecs
     public void What_cannot_change_may_be_shared()
     {
         var card = new Card("Ace", new List<string> { "red" }, [1], []);
+        var item = new Item(["a"]);
 
         Assert.NotEmpty(Write(Twice(card)));
+        Assert.NotEmpty(Write(new Cursor<List<Item>>([item, item with { }]) { Second = [] }));
         Assert.NotEmpty(Write(Twice(new Suit("Hearts"))));
         Assert.NotEmpty(Write(Twice(Array.Empty<Patient>())));
         Assert.NotEmpty(Write(Twice(ImmutableHashSet.Create(1))));
@@ -131,6 +205,8 @@ public class SharedReferenceSpecs
     private static void AssertRefused<T>(T state) =>
         Assert.Contains("is the same mutable object as", Assert.ThrowsAny<Exception>(() => Write(state)).Message, StringComparison.Ordinal);
 
-    private static byte[] Write<T>(T state, JsonSerializerOptions? options = null) =>
-        new JsonCarrier(new RoomJson(options ?? JsonSerializerOptions.Web, []), typeof(T), "state", checksEveryValue: true).Write(state);
+    private static byte[] Write<T>(T state, JsonSerializerOptions? options = null) => CarrierOf<T>(options).Write(state);
+
+    private static JsonCarrier CarrierOf<T>(JsonSerializerOptions? options = null) =>
+        new(new RoomJson(options ?? JsonSerializerOptions.Web, []), typeof(T), "state", checksEveryValue: true);
 }
