@@ -295,6 +295,7 @@ internal sealed class BackupActor : PartActor, IWithUnboundedStash
                 Gateway = _options.Gateway,
                 Store = store,
                 Startup = startup,
+                NewFleet = _options.NewFleet,
                 Origins = _custody.Contains(origin) ? _custody.Status : _options.Origins,
                 Order = order,
                 Loop = loop,

@@ -175,6 +175,7 @@ internal sealed class FleetStoreFeature : INodeFeature
             Leadership = leadership,
             Manager = node.Get<ManagerOnDemand>(),
             Board = board,
+            NewFleet = StoreWiring.NewFleetOf(node),
             Database = node.Find<IDatabaseStore>() is { } database ? (settings.PostgreSql.Schema, database) : null,
             Metrics = new InventoryMetrics(node.Metrics.Meter, ManagerStatistics.Of(node.System), node.Time),
             Lease = settings.Authority.Lease,
@@ -191,7 +192,8 @@ internal sealed class FleetStoreFeature : INodeFeature
             Grows = settings.Backup.Grows,
             SoleVoter = StoreWiring.IsSoleVoter(node) ? settings.Node : null,
         };
-        var planner = node.System.ActorOf(PlannerActor.Props(rules, gate, leadership, board).WithDispatcher(SleepingDispatcher.Name), "planner");
+        var planner = node.System.ActorOf(
+            PlannerActor.Props(rules, gate, leadership, board, options.NewFleet).WithDispatcher(SleepingDispatcher.Name), "planner");
         routes.Add<PlacementRequest>((request, source) => source.IsClusterPort ? leader.To(planner, request, request) : null);
     }
 

@@ -129,7 +129,7 @@ internal sealed class InventoryActor : PartActor
                 FleetFacts.DismissedRegister,
                 FleetFacts.WriteDismissed(fleet.Dismissed.Append(dismiss.Node)),
                 Audited($"decommission {dismiss.Node}", dismiss.By)),
-            InventoryRequest.Bootstrap bootstrap => Change(fleet, NewFleet.Register, "1", Audited("bootstrap", bootstrap.By)),
+            InventoryRequest.Bootstrap bootstrap => Bootstrap(bootstrap),
             InventoryRequest.RecordBackup backup when _options.Database is var (_, database) => RecordBackup(database, backup),
             InventoryRequest.RecordBackup backup => Change(
                 fleet,
@@ -138,6 +138,13 @@ internal sealed class InventoryActor : PartActor
                 PendingBackup(backup)),
             _ => DataViews.Of(fleet).ToReply(),
         };
+    }
+
+    private Reply Bootstrap(InventoryRequest.Bootstrap request)
+    {
+        _options.NewFleet.Declare();
+        Log.Info("audit: {Command}", Audited("bootstrap", request.By).Audit);
+        return Reply.Done();
     }
 
     private PendingChange Audited(string command, string? by) => new(Sender, $"{command} by {Wording.Name(by ?? "unknown")}: done");
@@ -246,6 +253,9 @@ internal sealed record InventoryOptions
 
     /// <summary>The planner's view of the fleet store.</summary>
     public required PlacementBoard Board { get; init; }
+
+    /// <summary>Receives an operator's word that the fleet is new.</summary>
+    public required NewFleet NewFleet { get; init; }
 
     /// <summary>The database that has the fleet store in place of the partitions, if any.</summary>
     public (string Schema, IDatabaseStore Store)? Database { get; init; }

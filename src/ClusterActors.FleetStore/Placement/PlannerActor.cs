@@ -50,6 +50,7 @@ internal sealed class PlannerActor : PartActor
     private readonly LeadershipGate _gate;
     private readonly IActorRef _authority;
     private readonly PlacementBoard _board;
+    private readonly NewFleet _newFleet;
 
     // Registers that this actor is writing. Their values are visible before they are durable.
     private readonly HashSet<string> _writing = [];
@@ -61,11 +62,11 @@ internal sealed class PlannerActor : PartActor
     // The store that this node has created, and when.
     private (StoreIdentity Store, TimeSpan At)? _created;
 
-    public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
-        (_rules, _gate, _authority, _board) = (rules, gate, authority, board);
+    public PlannerActor(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board, NewFleet newFleet) =>
+        (_rules, _gate, _authority, _board, _newFleet) = (rules, gate, authority, board, newFleet);
 
-    public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board) =>
-        Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board));
+    public static Props Props(PlannerRules rules, LeadershipGate gate, IActorRef authority, PlacementBoard board, NewFleet newFleet) =>
+        Akka.Actor.Props.Create(() => new PlannerActor(rules, gate, authority, board, newFleet));
 
     protected override void PreStart() => Timers.StartPeriodicTimer(nameof(Tick), new Tick(), _rules.ReportInterval * 2);
 
@@ -139,7 +140,7 @@ internal sealed class PlannerActor : PartActor
         _planned = registers;
         try
         {
-            var facts = term.Facts.At(_gate.Now) with { IsFleetNew = registers.ContainsKey(NewFleet.Register) };
+            var facts = term.Facts.At(_gate.Now) with { IsFleetNew = _newFleet.IsDeclared };
             if (Plan(term with { Facts = facts, PlannedAt = _gate.Now, Fault = null }, registers) is not { } planned)
                 return;
             _term = planned;

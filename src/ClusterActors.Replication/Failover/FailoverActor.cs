@@ -41,9 +41,6 @@ internal sealed class FailoverActor : PartActor
     // No store accepts this number, so a fence with it only asks for the store's state.
     private const long Probe = 0;
 
-    // The tickets of the origin's register are positive.
-    private const long BootstrapTicket = -1;
-
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly PrimaryOptions _options;
@@ -96,6 +93,8 @@ internal sealed class FailoverActor : PartActor
         {
             case Tick:
                 Step(FailoverInput.Tick.Instance);
+                if (_state is { Phase: FailoverPhase.Surveying, IsFleetNew: false } && _options.NewFleet.IsDeclared)
+                    Step(FailoverInput.Bootstrapped.Instance);
                 CheckFetchTimeout();
                 ReportWaiting();
                 foreach (var (node, connection) in _connections)
@@ -108,9 +107,6 @@ internal sealed class FailoverActor : PartActor
                 HandleWorkers(listed);
                 break;
             case GatewayEvents.WorkersUnavailable:
-                break;
-            case GatewayEvents.RegisterAnswered { Ticket: BootstrapTicket, Outcome: RegisterOutcome.Value { Text: not null } }:
-                Step(FailoverInput.Bootstrapped.Instance);
                 break;
             case PeerLinkEvents.Opened opened when _connections.GetValueOrDefault(opened.Node) is { IsDialing: true } connection:
                 connection.Link = opened.Link;
@@ -200,8 +196,6 @@ internal sealed class FailoverActor : PartActor
             case FailoverEffect.ListWorkers:
                 ReportSurvey();
                 _options.Gateway.Tell(new GatewayCommands.AskWorkers(0, _options.Origin), Self);
-                if (_state is { IsFounding: true, IsFleetNew: false })
-                    _options.Gateway.Tell(new GatewayCommands.AskRegister(new RegisterQuery.Read(BootstrapTicket, NewFleet.Register)), Self);
                 break;
             case FailoverEffect.Extend extend:
                 _from = extend.From;

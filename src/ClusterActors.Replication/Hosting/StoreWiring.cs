@@ -25,9 +25,12 @@ internal static class StoreWiring
         ToOptions(node.Settings, IsSoleVoter(node), node.Get<OriginStores>(), node.Get<OriginStatusTable>(), node.Startup, node.Time) with
         {
             Gateway = node.GetActor<GatewayActor>(),
+            NewFleet = NewFleetOf(node),
             ReplicaLease = node.Find<ReplicaLease>() ?? node.Add(new ReplicaLease(
                 node.Settings.Authority.Lease, NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, ReplicaLease.FileName), node.System.Log)),
         };
+
+    public static NewFleet NewFleetOf(NodeContext node) => node.Find<NewFleet>() ?? node.Add(new NewFleet());
 
     /// <summary>Returns the route of a link on which a primary may reach this worker's replicas, and records that primary's lease.</summary>
     public static Route StreamTo(IActorRef target, BackupStreamRequest stream, RequestSource source, StoreOptions stores)

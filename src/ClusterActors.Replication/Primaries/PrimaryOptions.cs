@@ -4,6 +4,7 @@ using ClusterActors.Core.Telemetry;
 using ClusterActors.Replication.Engine;
 using ClusterActors.Replication.Hosting;
 using ClusterActors.Replication.Replicas;
+using ClusterActors.Replication.Rules;
 using ClusterActors.Replication.Stores;
 
 namespace ClusterActors.Replication.Primaries;
@@ -43,6 +44,9 @@ internal sealed record PrimaryOptions : StoreActorOptions
 
     /// <summary>Notified when the store prevents the server from starting; null if the server can start without it.</summary>
     public Startup? Startup { get; init; }
+
+    /// <summary>Whether an operator has said that the fleet is new.</summary>
+    public NewFleet NewFleet { get; init; } = new();
 
     /// <summary>Receives the sync duration of each batch.</summary>
     public Action<TimeSpan> Synced { get; init; } = static _ => { };

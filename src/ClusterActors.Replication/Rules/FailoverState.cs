@@ -256,7 +256,7 @@ internal abstract record FailoverInput
     /// <summary>The workers that could have a replica, and whether all have had time to register.</summary>
     public sealed record WorkersListed(ImmutableArray<string> Nodes, bool IsSettled) : FailoverInput;
 
-    /// <summary>The register <see cref="NewFleet.Register"/> exists.</summary>
+    /// <summary>An operator has said that the fleet is new.</summary>
     public sealed record Bootstrapped : FailoverInput
     {
         public static readonly Bootstrapped Instance = new();

@@ -38,6 +38,9 @@ internal sealed record StoreOptions
 
     public required BackupRules Rules { get; init; }
 
+    /// <summary>Whether an operator has said that the fleet is new.</summary>
+    public NewFleet NewFleet { get; init; } = new();
+
     /// <inheritdoc cref="ReplicaOptions.Lease"/>
     public ReplicaLease? ReplicaLease { get; init; }
 
