@@ -1,3 +1,4 @@
+using System.Xml.Linq;
 using ClusterActors.TestSupport;
 
 namespace ClusterActors.Node.Tests.Manual;
@@ -9,6 +10,13 @@ public sealed class TutorialSpecs
     public void The_tutorial_shows_the_room_that_the_template_creates() => Assert.Contains(
         File.ReadAllText(Path.Combine(Repository.Root, "templates/content/web/AuctionRoom.cs")).ReplaceLineEndings("\n").Trim(),
         ManualPage.At("docs/start/tutorial.md").Examples("csharp").Select(example => example.Code));
+
+    // A variable would override appsettings.json, and move the data off the volume that it names.
+    [Fact]
+    public void The_image_of_the_template_has_a_default_directory_that_overrides_no_setting() => Assert.Equal(
+        ["STATE_DIRECTORY"],
+        XDocument.Load(Path.Combine(Repository.Root, "templates/content/web/Shop-1.csproj"))
+            .Descendants("ContainerEnvironmentVariable").Select(variable => variable.Attribute("Include")!.Value));
 
     [Theory]
     [InlineData("templates/content/handler/Shop-1/Shop-1.csproj")]
