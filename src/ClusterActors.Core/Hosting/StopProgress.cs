@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using Akka.Event;
 
 namespace ClusterActors.Core.Hosting;
 
@@ -23,7 +24,7 @@ internal enum StopStep
 }
 
 /// <summary>When this node's stop began, and how far it is. Thread-safe.</summary>
-internal sealed class StopProgress
+internal sealed class StopProgress(ActorSystem system)
 {
     private readonly Lazy<long> _began = new(Stopwatch.GetTimestamp);
     private volatile StopStep _step = StopStep.Calling;
@@ -34,10 +35,13 @@ internal sealed class StopProgress
     /// <summary>The first reason why the stop may have lost work of the application; null if there is none.</summary>
     public string? Loss => Volatile.Read(ref _loss);
 
+    /// <summary>Whether the node has stopped waiting for the application's writes.</summary>
+    public bool HasFlushed => _step == StopStep.Flushed;
+
     /// <summary>Whether a loss sets the exit code of the process. The program has its own exit codes, and a test outlives its nodes.</summary>
     public bool SetsExitCode { get; set; }
 
-    public static StopProgress Of(ActorSystem system) => NodeParts.GetOrAdd(system, static _ => new StopProgress());
+    public static StopProgress Of(ActorSystem system) => NodeParts.GetOrAdd(system, static system => new StopProgress(system));
 
     /// <summary>Notes that the stop has begun. Only the first call counts.</summary>
     public void Begin() => _ = _began.Value;
@@ -47,7 +51,10 @@ internal sealed class StopProgress
     /// <summary>Makes the stop a failure. Before the stop has begun, it does nothing.</summary>
     public void NoteLoss(string reason)
     {
-        if (_began.IsValueCreated && Interlocked.CompareExchange(ref _loss, reason, null) is null && SetsExitCode && Environment.ExitCode == 0)
+        if (!_began.IsValueCreated || Interlocked.CompareExchange(ref _loss, reason, null) is not null)
+            return;
+        Logging.GetLogger(system, typeof(StopProgress)).Warning("This stop will end with exit code 1, because {Reason}", reason);
+        if (SetsExitCode && Environment.ExitCode == 0)
             Environment.ExitCode = 1;
     }
 

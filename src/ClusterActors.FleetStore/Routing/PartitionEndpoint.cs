@@ -218,7 +218,7 @@ internal sealed class PartitionEndpoint(PartitionStores partitions, IActorRef ow
         return _hasEndedWrites && IsWrite(request) ? StoreResponse.Failed(request.Id, StoreStatus.Retry, $"{partitions.Node} is stopping") : null;
     }
 
-    // This worker ends before it could repeat the write elsewhere, so an unknown outcome is better than a certain loss (rule B20).
+    // This worker ends before it could repeat the write elsewhere, so an unknown outcome is better than a certain loss (rule B4).
     private bool IsLastChance(StoreRequest request) =>
         IsLocal && partitions.HasEndedHandOver && request is { Operation: StoreOperation.Put, Condition.IsAny: true }
         && !ReservedKeys.Contains(request.Key.Span);

@@ -29,6 +29,9 @@ internal abstract class StoreCall(StoreRequest request)
         set => _isAbandoned = value;
     }
 
+    /// <summary>Whether it began after the last flush of a stopping node.</summary>
+    public bool IsAfterFlush { get; set; }
+
     /// <summary>Whether an operator has sent it, as <c>backup import</c> does.</summary>
     public bool IsRelayed { get; init; }
 

@@ -93,8 +93,7 @@ internal sealed class StoreRouterActor : PartActor
         switch (message)
         {
             case RouterCommands.Submitted:
-                foreach (var call in _router.Take())
-                    Route(call);
+                RouteSubmitted();
                 break;
             case PartitionEndpoint.Responded:
                 HandleResponses(_peers[_router.Partitions.Node], _local.Take());
@@ -127,8 +126,7 @@ internal sealed class StoreRouterActor : PartActor
                 RetryWaiting();
                 break;
             case RouterCommands.Flush flush:
-                foreach (var call in _router.Take())
-                    Route(call);
+                RouteSubmitted();
                 _flushes.Add(flush.Done);
                 break;
             case PartitionEvents.Placed placed:
@@ -184,6 +182,15 @@ internal sealed class StoreRouterActor : PartActor
             return;
         _isTicking = true;
         Timers.StartSingleTimer(nameof(Tick), new Tick(), TickInterval);
+    }
+
+    private void RouteSubmitted()
+    {
+        foreach (var call in _router.Take())
+        {
+            call.IsAfterFlush = _stop.HasFlushed;
+            Route(call);
+        }
     }
 
     private void Route(StoreCall call)
@@ -289,7 +296,8 @@ internal sealed class StoreRouterActor : PartActor
     private void Fail(StoreCall call, StoreStatus status, string reason)
     {
         // Rooms, operators and the clients of the handler store learn of a failure, and outlive this node.
-        if (call is AwaitedCall { IsWrite: true, IsRelayed: false, IsAbandoned: false } && !ReservedKeys.Contains(call.Request.Key.Span))
+        // Timers and hosted services keep writing after the flush, however well the stop has gone.
+        if (call is AwaitedCall { IsWrite: true, IsRelayed: false, IsAbandoned: false, IsAfterFlush: false } && !ReservedKeys.Contains(call.Request.Key.Span))
             _stop.NoteLoss("a write to the fleet store was not confirmed");
         _router.Fail(call, status, reason);
     }

@@ -192,7 +192,7 @@ internal sealed class PrimaryWriter(PrimaryOptions options, OpenOrigin origin, P
 
     private string? RefusalOf(DataWrite write)
     {
-        // Rule B20. With its lease, or after a takeover has begun, the primary is of use again soon or has a successor.
+        // Rule B4. With its lease, or after a takeover has begun, the primary is of use again soon or has a successor.
         var isKept = write.IsLastChance && replicas.State is { IsFenced: false, ContestedSince: null } state && LeaseNow >= state.ServesUntil;
         return isKept ? WhyNoSpace(write.Reserve, needsFile: false) : RefusalOf(write.Kind == DataWriteKind.Remove ? ReserveUse.Full : write.Reserve);
     }

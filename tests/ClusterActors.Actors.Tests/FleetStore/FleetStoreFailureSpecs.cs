@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ClusterActors.Actors.Tests.Harness;
 using ClusterActors.Actors.Worker;
+using ClusterActors.Core.Hosting;
 using ClusterActors.FleetStore.Routing;
 using ClusterActors.Replication.Primaries;
 using ClusterActors.Testing;
@@ -54,6 +55,27 @@ public class FleetStoreFailureSpecs
             async () => await Fleet.StateAsync(fleet.ManagerPort, last.Name) is "up" or "draining", () => "the last worker is back");
         await Task.WhenAll(restarted, fleet.Workers[0].RestartAsync());
         Assert.Equal("gold", await last.Store.GetTextAsync("save"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    [Trait("Category", "Slow")]
+    public async Task A_failed_write_fails_the_stop_unless_it_began_after_the_last_flush(bool isLate)
+    {
+        await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.holdPartitions=off", "fleetStore.partitions=1", "fleetStore.timeout=1s");
+        var worker = fleet.Workers[0];
+        var (store, system) = (worker.Store, worker.Services.GetRequiredService<ActorSystem>());
+        var stop = StopProgress.Of(system);
+        Exception? failure = null;
+        system.OnStop(
+            isLate ? StopStage.Services : StopStage.HandOver, "write", async () => failure = await Record.ExceptionAsync(() => store.PutAsync("key", "value")));
+
+        await worker.StopAsync();
+
+        Assert.IsType<FleetStoreException>(failure);
+        Assert.Equal(isLate, stop.Loss is null);
+        Assert.Equal(!isLate, worker.Log.Any(line => line.Contains("exit code 1, because a write", StringComparison.Ordinal)));
     }
 
     [Fact]
