@@ -148,11 +148,13 @@ internal abstract partial class FramedActor
 
     private void CloseNow()
     {
+        // OnClosing cancels a running stream, which must not count as a failed call.
+        var hasDropped = State.FailsPeerClose(Facts);
         OnClosing();
         var request = State.Request;
         if (!IsOpen)
             OnOpeningRefused(late: false, request!.Reason);
-        else if (State.FailsPeerClose(Facts))
+        else if (hasDropped)
             FrameWriter.WriteClose(Connection.Output, CloseCode.InternalError, "the server has not handled all messages");
         else if (State.PeerCode is not { } code)
             FrameWriter.WriteClose(Connection.Output, request!.Code, request.Reason);
