@@ -4,7 +4,7 @@ namespace ClusterActors.FleetTests.Life;
 internal sealed class ProcessFaults(LifeFleet fleet, LifeJournal journal)
 {
     // The delays belong to the fault. No check depends on what the fleet gets done meanwhile.
-    public async Task SufferAsync(Episode episode)
+    public async Task SufferAsync(Episode episode, bool isDuringJoin = false)
     {
         journal.Step($"{episode} (away for {episode.Absence.TotalSeconds:0.0} s)");
         NodeProcess[] victims = [.. episode.Victims.Select(index => fleet.Nodes[index].Process)];
@@ -27,7 +27,12 @@ internal sealed class ProcessFaults(LifeFleet fleet, LifeJournal journal)
             return;
         var codes = await Task.WhenAll(victims.Select(victim => victim.EndAsync()));
         journal.Step("  ended");
-        journal.Require(episode.Fault is Fault.Kill or Fault.KillDuringStop || codes.All(code => code == 0), $"the exit codes are {string.Join(", ", codes)}");
+
+        // A stop beside a frozen or joining node can leave a write unconfirmed, and reports that with exit code 1.
+        var mayLoseWrites = episode.Fault == Fault.FreezeDuringStop || isDuringJoin;
+        journal.Require(
+            episode.Fault is Fault.Kill or Fault.KillDuringStop || codes.All(code => code == 0 || (code == 1 && mayLoseWrites)),
+            $"the exit codes are {string.Join(", ", codes)}");
         if (episode.Fault != Fault.FreezeDuringStop)
             await Task.Delay(episode.Absence);
         fleet.Launch(episode.Victims, episode.Comeback);
@@ -38,7 +43,7 @@ internal sealed class ProcessFaults(LifeFleet fleet, LifeJournal journal)
         foreach (var node in episode.Victims.Select(index => fleet.Nodes[index]))
             await journal.UntilAsync(() => node.Process.CountThreads($"accept-{node.Address.ClusterPort}") > 0 ? null : $"{node.Name} has no cluster port");
         await Task.Delay(episode.Moment);
-        await SufferAsync(interruption);
+        await SufferAsync(interruption, isDuringJoin: true);
 
         static void Send(Signal signal, NodeProcess[] processes) => Array.ForEach(processes, process => process.SendIfRunning(signal));
     }

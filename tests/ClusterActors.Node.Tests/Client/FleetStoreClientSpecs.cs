@@ -45,6 +45,8 @@ public class FleetStoreClientSpecs
         await using var fleet = await TestFleet.StartAsync(workers: 1, $"worker.handler={handler}");
         await using var managers = new ManagerClient([new ServerAddress("127.0.0.1", fleet.ManagerPort)]);
         var client = new FleetClient(managers);
+        await Eventually.HoldsAsync(
+            async () => await Record.ExceptionAsync(async () => await (await client.ConnectAsync()).DisposeAsync()) is null, () => "the worker takes clients");
         await using var data = new DataClient(await client.ConnectAsync());
         await using var store = client.OpenStore(Eventually.Limit);
         Func<Task>[] calls = handler == "store"
