@@ -47,6 +47,7 @@ public static class SignalRBuilderExtensions
         services.AddHostedService(provider => provider.GetRequiredService<KestrelStartup>());
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, NegotiatePolicy>());
         services.AddSingleton<IAuthorizationHandler, FallbackExemption>();
+        services.AddSingleton<IAuthorizationHandler, HubChallenges>();
         return builder;
     }
 
