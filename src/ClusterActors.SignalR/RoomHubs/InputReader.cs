@@ -69,13 +69,16 @@ internal sealed class InputReader
 
     /// <summary>Reads an input, and returns the call that an offer's function creates from it.</summary>
     /// <exception cref="RoomException">The input does not fit its type, or the input or the call breaks a validation rule.</exception>
-    public TCall ReadCall<TInput, TCall>(JsonElement json, AnnotatedType type, Func<TInput, PageCaller, TCall> create, PageCaller caller)
+    public async ValueTask<TCall> ReadCallAsync<TInput, TCall>(
+        JsonElement json, AnnotatedType type, Func<TInput, PageCaller, TCall> create, PageCaller caller, CancellationToken cancellation)
     {
         var input = Deserialize<TInput>(Filter.Apply(json, typeof(TInput)));
-        if ((FindFault(input, type) ?? _validator.FindFault(input)) is { } ofInput)
+        if ((FindFault(input, type) ?? await _validator.FindFaultAsync(input, cancellation).ConfigureAwait(false)) is { } ofInput)
             throw ofInput.ToRefusal();
         var call = create(input!, caller);
-        return !ReferenceEquals(input, call) && _validator.FindFault(call) is { } ofCall ? throw ofCall.ToRefusal() : call;
+        return !ReferenceEquals(input, call) && await _validator.FindFaultAsync(call, cancellation).ConfigureAwait(false) is { } ofCall
+            ? throw ofCall.ToRefusal()
+            : call;
     }
 
     private static void MakeStrict(JsonTypeInfo contract)

@@ -10,10 +10,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
-/// <summary>Enforces the validation attributes and the <see cref="IValidatableObject"/> of a value and of all its parts. Thread-safe.</summary>
+/// <summary>Enforces the validation attributes and the <see cref="IValidatableObject"/> of a value and all its parts, also asynchronous ones.</summary>
 /// <remarks>
 /// <see cref="Validator"/> alone sees neither nested values nor the attributes of a record's parameters. This uses reflection, because
-/// a call that an offer's function has created needs no contract for pages.
+/// a call that an offer's function has created needs no contract for pages. Thread-safe.
 /// </remarks>
 /// <param name="naming">Gives members the names that a page knows.</param>
 /// <param name="services">The services of the application.</param>
@@ -26,15 +26,23 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
     private sealed record Plan(Member[] Members, ValidationAttribute[] Rules, bool HasItems, object? Default);
 
     /// <summary>The state of one validation. It has a scope only if a rule asks for a service.</summary>
-    private sealed class Visit(IServiceProvider services) : IServiceProvider, IDisposable
+    private sealed class Visit(IServiceProvider services, CancellationToken cancellation) : IServiceProvider, IAsyncDisposable
     {
-        private IServiceScope? _scope;
+        private readonly Lock _lock = new();
+        private AsyncServiceScope? _scope;
+
+        public CancellationToken Cancellation => cancellation;
 
         public HashSet<object> Seen => field ??= new(ReferenceEqualityComparer.Instance);
 
-        public object? GetService(Type serviceType) => (_scope ??= services.CreateScope()).ServiceProvider.GetService(serviceType);
+        public object? GetService(Type serviceType)
+        {
+            // The asynchronous rules of one member run concurrently.
+            lock (_lock)
+                return (_scope ??= services.CreateAsyncScope()).ServiceProvider.GetService(serviceType);
+        }
 
-        public void Dispose() => _scope?.Dispose();
+        public ValueTask DisposeAsync() => _scope?.DisposeAsync() ?? default;
     }
 
     private const string Invalid = "The value is not valid.";
@@ -42,10 +50,11 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
     private readonly ConcurrentDictionary<Type, Plan?> _plans = new();
 
     /// <summary>Returns the first rule that a value breaks. It throws what a rule throws.</summary>
-    public InputFault? FindFault(object? value)
+    public async ValueTask<InputFault?> FindFaultAsync(object? value, CancellationToken cancellation)
     {
-        using var visit = new Visit(services);
-        return FindFault(value, visit);
+        var visit = new Visit(services, cancellation);
+        await using (visit.ConfigureAwait(false))
+            return await FindFaultAsync(value, visit).ConfigureAwait(false);
     }
 
     private static bool IsLeaf(Type type) => (Nullable.GetUnderlyingType(type) ?? type) is var kind
@@ -63,12 +72,15 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         : type.GetConstructors(RoomContracts.Declared).SelectMany(constructor => constructor.GetParameters())
             .Where(parameter => name.Equals(parameter.Name, StringComparison.OrdinalIgnoreCase)).Concat(ParametersOf(type.BaseType, name));
 
-    private static InputFault? Check(object? value, ValidationAttribute[] rules, ValidationContext context)
+    private static async ValueTask<InputFault?> CheckAsync(object? value, ValidationAttribute[] rules, ValidationContext context, Visit visit)
     {
         List<ValidationResult> broken = [];
         try
         {
-            return Validator.TryValidateValue(value, context, broken, rules) ? null : new("", broken[0].ErrorMessage ?? Invalid);
+            var isValid = Array.Exists(rules, rule => rule is AsyncValidationAttribute)
+                ? await Validator.TryValidateValueAsync(value, context, broken, rules, visit.Cancellation).ConfigureAwait(false)
+                : Validator.TryValidateValue(value, context, broken, rules);
+            return isValid ? null : new("", broken[0].ErrorMessage ?? Invalid);
         }
         catch (OverflowException)
         {
@@ -122,16 +134,22 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         }
     }
 
-    private InputFault? FindFault(object? value, Visit visit)
+    private ValueTask<InputFault?> FindFaultAsync(object? value, Visit visit)
     {
         value = FSharpValues.Unwrap(value);
-        if (value is null || _plans.GetOrAdd(value.GetType(), static (type, self) => self.PlanOf(type), this) is not { } plan || !visit.Seen.Add(value))
-            return null;
+        return value is null || _plans.GetOrAdd(value.GetType(), static (type, self) => self.PlanOf(type), this) is not { } plan || !visit.Seen.Add(value)
+            ? default
+            : FindFaultAsync(value, plan, visit);
+    }
+
+    private async ValueTask<InputFault?> FindFaultAsync(object value, Plan plan, Visit visit)
+    {
         RuntimeHelpers.EnsureSufficientExecutionStack();
         foreach (var (member, path, displayName, rules, storage) in plan.Members)
         {
-            var fault = rules is [] ? null : Check(ValueOf(member, value), rules, new(value, displayName, visit, items: null) { MemberName = member.Name });
-            if ((fault ?? (storage is null ? null : FindFault(ValueOf(storage, value), visit))) is { } found)
+            var context = rules is [] ? null : new ValidationContext(value, displayName, visit, items: null) { MemberName = member.Name };
+            var fault = context is null ? null : await CheckAsync(ValueOf(member, value), rules, context, visit).ConfigureAwait(false);
+            if ((fault ?? (storage is null ? null : await FindFaultAsync(ValueOf(storage, value), visit).ConfigureAwait(false))) is { } found)
                 return found.Under(path);
         }
 
@@ -139,15 +157,20 @@ internal sealed class InputValidator(JsonNamingPolicy? naming, IServiceProvider 
         {
             foreach (var item in (value as IDictionary)?.Values ?? (IEnumerable)value)
             {
-                if (FindFault(item, visit) is { } found)
+                if (await FindFaultAsync(item, visit).ConfigureAwait(false) is { } found)
                     return found.Under("[*]");
             }
         }
 
         // As in ASP.NET Core, the rules of a whole object can rely on valid members.
-        if (plan.Rules is not [] && Check(value, plan.Rules, new(value, visit, items: null)) is { } ofWhole)
+        if (plan.Rules is not [] && await CheckAsync(value, plan.Rules, new(value, visit, items: null), visit).ConfigureAwait(false) is { } ofWhole)
             return ofWhole;
-        var broken = (value as IValidatableObject)?.Validate(new(value, visit, items: null))?.FirstOrDefault(result => result != ValidationResult.Success);
+        var broken = value is IAsyncValidatableObject later
+            ? await later.ValidateAsync(new(value, visit, items: null), visit.Cancellation).FirstOrDefaultAsync(IsBroken, visit.Cancellation)
+                .ConfigureAwait(false)
+            : (value as IValidatableObject)?.Validate(new(value, visit, items: null))?.FirstOrDefault(IsBroken);
         return broken is null ? null : new("", broken.ErrorMessage ?? Invalid);
+
+        static bool IsBroken(ValidationResult result) => result != ValidationResult.Success;
     }
 }

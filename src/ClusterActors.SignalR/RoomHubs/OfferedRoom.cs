@@ -2,6 +2,7 @@ using System.Text.Json;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Classes;
+using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
@@ -9,7 +10,8 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// <param name="Class">The room type.</param>
 /// <param name="Ids">Which of its rooms a page can name.</param>
 /// <param name="Get">Returns the room with an id.</param>
-internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IRoomRef> Get)
+/// <param name="Feeds">Admits the streams, and watches rights.</param>
+internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IRoomRef> Get, RoomFeeds Feeds)
 {
     public string Name => Class.Name;
 
@@ -31,12 +33,17 @@ internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IR
 /// <summary>One thing that a page can do with a room.</summary>
 /// <param name="Name">Its name in metrics, traces and logs, such as <c>auction.Bid</c>.</param>
 /// <param name="Policy">The authorization policy, if there is one.</param>
-internal abstract record Offer(string Name, string? Policy);
+internal abstract record Offer(string Name, string? Policy)
+{
+    /// <summary>How long a stream relies on a check of the policy.</summary>
+    public TimeSpan CheckInterval { get; set; }
+}
 
-/// <summary>A call. <c>Run</c> takes the page's input and key, and returns the JSON of the reply. <c>Reply</c> is null if the call has none.</summary>
-internal sealed record OfferedCall(
-    string Name, string? Policy, AnnotatedType Input, AnnotatedType? Reply, Func<IRoomRef, JsonElement, PageCaller, string, Task<object?>> Run)
-    : Offer(Name, Policy);
+/// <summary>Makes a call with a page's input and key, and returns the JSON of the reply. The token ends only the validation of the input.</summary>
+internal delegate Task<object?> RunCall(IRoomRef room, JsonElement input, PageCaller caller, string key, CancellationToken cancellation = default);
+
+/// <summary>A call. <c>Reply</c> is null if the call has none.</summary>
+internal sealed record OfferedCall(string Name, string? Policy, AnnotatedType Input, AnnotatedType? Reply, RunCall Run) : Offer(Name, Policy);
 
 /// <summary>A view. <c>Viewer</c> is empty for a shared view, and null for the user's own.</summary>
 internal sealed record OfferedView(string Name, string? Policy, AnnotatedType Type, string? Viewer) : Offer(Name, Policy);

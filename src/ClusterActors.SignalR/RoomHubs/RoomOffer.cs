@@ -25,6 +25,7 @@ public sealed class RoomOffer
     /// A page must send each member that is neither nullable nor a constructor parameter with a default value. Unknown members, a null
     /// that the type does not allow, NaN, whole numbers from 2^53 and undefined values of enums are refused with the code <c>invalid-argument</c>.
     /// So is a value that breaks a validation attribute or an <c>IValidatableObject</c> of the input, the call or one of their parts.
+    /// Asynchronous rules are awaited. Each retry is validated again, so a rule must not depend on what the call itself changes.
     /// </para>
     /// <para>
     /// A computed property and the type's own <c>$type</c> are skipped. A member with a private setter or with <c>[JsonIgnore]</c> for reading is refused.
@@ -74,7 +75,8 @@ public sealed class RoomOffer
             policy,
             input,
             handler.Reply is null ? null : ResultOf(handler.Method, handler.Reply),
-            (room, json, caller, key) => send(room, Json.Reader.ReadCall(json, input, create, caller), key));
+            async (room, json, caller, key, cancellation) =>
+                await send(room, await Json.Reader.ReadCallAsync(json, input, create, caller, cancellation).ConfigureAwait(false), key).ConfigureAwait(false));
         return this;
     }
 
@@ -114,8 +116,8 @@ public sealed class RoomOffer
     /// <summary>Lets a page watch which signed-in users are present. A user is present while one of that user's pages watches this.</summary>
     /// <remarks>
     /// It needs <see cref="RoomAccess.Read"/>, and ends when the user loses that right. Pages receive each user's identifier. Nothing is saved.
-    /// The users of an instance that has died leave within about 15 seconds. The limits of <c>IHubPresence.WatchAsync</c> apply, with the code
-    /// <c>too-many</c>.
+    /// The users of an instance that has died leave within about 15 seconds. If 1,000 pages are present in a room through one instance, it refuses
+    /// further ones with the code <c>too-many</c>.
     /// </remarks>
     /// <param name="policy">An authorization policy that the user must meet while the stream lasts. Its resource is the <see cref="PageCaller"/>.</param>
     /// <exception cref="InvalidOperationException">The presence is offered already, or the policy is unknown.</exception>
@@ -124,6 +126,21 @@ public sealed class RoomOffer
         Check("the presence", isOffered: _room.Presence is not null, policy);
         _room.Presence = new OfferedPresence($"{_room.Name}.presence", policy);
         return this;
+    }
+
+    /// <summary>Lets the view, history and presence that you have listed so far check their policies less often, for a busy room.</summary>
+    /// <remarks>
+    /// By default, each page's stream checks its policy before each batch of items. With an interval, <b>a user who no longer meets the policy
+    /// can read on for that long.</b> Calls, new streams and the room's <see cref="IRoomAccess"/> are always checked.
+    /// </remarks>
+    /// <param name="interval">How long a stream relies on its last check.</param>
+    /// <exception cref="InvalidOperationException">None of those offers has a policy.</exception>
+    public RoomOffer CheckPoliciesEvery(TimeSpan interval)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(interval, TimeSpan.Zero);
+        var streams = _room.Offers.Where(offer => offer is { Policy: not null } and not OfferedCall).ToList();
+        streams.ForEach(stream => stream.CheckInterval = interval);
+        return streams.Count > 0 ? this : throw Mistake("an interval for the policies", "List it after a View, History or Presence that has a policy.");
     }
 
     /// <summary>Finds an attribute that a minimal API would enforce on such a function, and that an offer would ignore.</summary>
