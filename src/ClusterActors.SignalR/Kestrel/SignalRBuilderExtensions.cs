@@ -48,6 +48,7 @@ public static class SignalRBuilderExtensions
         services.TryAddEnumerable(ServiceDescriptor.Singleton<MatcherPolicy, NegotiatePolicy>());
         services.AddSingleton<IAuthorizationHandler, FallbackExemption>();
         services.AddSingleton<IAuthorizationHandler, HubChallenges>();
+        services.AddSingleton<PresenceLists>();
         return builder;
     }
 

@@ -1,39 +1,39 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ClusterActors.Worker.Groups;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
-/// <summary>Turns the changes of a group's connections into those of its distinct users, for one stream of a page.</summary>
-/// <param name="self">The page's own user, who is present from the first item on. The group may report that connection later.</param>
-internal sealed class PresentUsers(string? self)
+/// <summary>One version of the users in a room. All streams of this instance share it, and the items that lead to it. Thread-safe.</summary>
+internal sealed class PresentUsers(ImmutableHashSet<string> users)
 {
-    private readonly Dictionary<string, int> _connections = new(StringComparer.Ordinal);
-    private bool _hasBegun;
+    // Most streams have the version before this one, or none. Slow ones can each have another.
+    private const int MaxSharedItems = 16;
 
-    /// <summary>Returns the item for the page; <see langword="null"/> if the users stay the same. The first change always has one.</summary>
-    public JsonElement? Apply(MemberChange change)
+    private readonly ConcurrentDictionary<ImmutableHashSet<string>, JsonElement?> _itemsBySeen = new(concurrencyLevel: 1, capacity: 1);
+
+    public ImmutableHashSet<string> Users => users;
+
+    /// <summary>Returns the item for a page that has seen other users; <see langword="null"/> if they are the same.</summary>
+    public JsonElement? ChangeFrom(ImmutableHashSet<string> seen)
     {
-        JsonArray joined = [], left = [];
-
-        // Arrivals count first, so that a user whose one connection replaces another stays.
-        foreach (var user in change.Joined.Select(member => member.User).Prepend(_hasBegun ? null : self).OfType<string>())
-        {
-            if ((_connections[user] = _connections.GetValueOrDefault(user) + 1) == 1)
-                joined.Add(JsonValue.Create(user));
-        }
-
-        foreach (var user in change.Left.Select(member => member.User).OfType<string>())
-        {
-            if (--_connections[user] == 0 && _connections.Remove(user))
-                left.Add(JsonValue.Create(user));
-        }
-
-        if (_hasBegun && joined.Count + left.Count == 0)
-            return null;
-        _hasBegun = true;
-
-        // The application's options for JSON do not apply to an element.
-        return JsonElement.Parse(new JsonObject { ["joined"] = joined, ["left"] = left }.ToJsonString());
+        if (_itemsBySeen.TryGetValue(seen, out var item))
+            return item;
+        var (joined, left) = (Missing(users, seen), Missing(seen, users));
+        item = joined.Count + left.Count == 0 ? null : ItemOf(joined, left);
+        if (_itemsBySeen.Count < MaxSharedItems)
+            _itemsBySeen.TryAdd(seen, item);
+        return item;
     }
+
+    /// <summary>Returns the first item of a stream.</summary>
+    public JsonElement Everyone() => ChangeFrom([]) ?? ItemOf([], []);
+
+    private static JsonArray Missing(ImmutableHashSet<string> all, ImmutableHashSet<string> others) =>
+        [.. all.Where(user => !others.Contains(user)).Select(JsonNode (user) => JsonValue.Create(user))];
+
+    // The application's options for JSON do not apply to an element.
+    private static JsonElement ItemOf(JsonArray joined, JsonArray left) =>
+        JsonElement.Parse(new JsonObject { ["joined"] = joined, ["left"] = left }.ToJsonString());
 }

@@ -21,7 +21,7 @@ internal sealed class GroupLanes(LoopGroup loops, Broadcaster broadcaster, Hoste
     public sealed record MemberRemoved(LaneMembers Members, IClient? Client) : INoSerializationVerificationNeeded, IDeadLetterSuppression;
 
     // Per worker, so that a list of members fits into one message.
-    private const int MaxListed = 1000;
+    public const int MaxListed = 1000;
 
     private static readonly TimeSpan CloseGrace = TimeSpan.FromSeconds(1);
 

@@ -1,5 +1,6 @@
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using ClusterActors.SignalR.RoomHubs;
 using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Builder;
@@ -91,6 +92,48 @@ public sealed class PagePresenceSpecs(Clubs clubs) : IClassFixture<Clubs>
 
         foreach (var group in new[] { room, Delivery.HubGroupNames.OfPresence(room) })
             Assert.Equal(0, await ann.InvokeAsync<int>("Count", group));
+    }
+
+    [Fact]
+    public void Streams_that_have_seen_the_same_users_share_their_next_item()
+    {
+        var (before, now) = (new PresentUsers(["ann", "bo"]), new PresentUsers(["bo", "cy"]));
+
+        var item = now.ChangeFrom(before.Users);
+
+        Assert.Equal("""{"joined":["cy"],"left":["ann"]}""", item?.GetRawText());
+        Assert.Equal((item, now.Everyone()), (now.ChangeFrom(before.Users), now.Everyone()));
+        Assert.Null(now.ChangeFrom(["cy", "bo"]));
+    }
+
+    [Fact]
+    [Trait("Category", "Slow")]
+    public async Task Only_the_page_beyond_the_limit_is_refused_and_it_gets_the_next_free_place()
+    {
+        await using var ann = await clubs.ConnectAsync("ann", Guests);
+        await using var cy = await clubs.ConnectAsync("cy", Guests);
+        await using var ofAnn = await PresenceWatch.OpenAsync(ann, "hall", _id);
+        List<RawHubClient> crowd = [];
+        try
+        {
+            while (crowd.Count < 999)
+            {
+                crowd.Add(await RawHubClient.ConnectAsync($"{clubs.App.Urls.Single()}{Guests}?user=bo"));
+                await crowd[^1].SendAsync(new { type = 4, invocationId = "1", target = "ClusterActors.Presence", arguments = new[] { "hall", _id } });
+                Assert.True((await crowd[^1].ReceiveAsync()).TryGetProperty("item", out _));
+            }
+
+            var refusal = await Assert.ThrowsAsync<HubException>(() => PresenceWatch.OpenAsync(cy, "hall", _id));
+            Assert.EndsWith("(too-many)", refusal.Message, StringComparison.Ordinal);
+        }
+        finally
+        {
+            crowd.ForEach(page => page.Dispose());
+        }
+
+        Assert.Equal(["+bo", "-bo"], [await ofAnn.NextAsync(), await ofAnn.NextAsync()]);
+        await using var ofCy = await PresenceWatch.OpenAsync(cy, "hall", _id);
+        Assert.Equal(["+ann +cy", "+cy"], [ofCy.First, await ofAnn.NextAsync()]);
     }
 
     [Fact]
