@@ -9,8 +9,11 @@ internal enum PartKind
     /// <summary>A member that is written and read back.</summary>
     Member,
 
-    /// <summary>A member that is declared, but ignored or computed.</summary>
+    /// <summary>A member that is declared, but ignored or never written.</summary>
     Unread,
+
+    /// <summary>A member that is written, and has no setter.</summary>
+    Computed,
 
     Derived,
 
@@ -74,11 +77,12 @@ internal static class TypeModel
     private static TypePart PartOf(JsonPropertyInfo property)
     {
         var member = property.AttributeProvider as MemberInfo;
-        var isRead = property is { Get: not null } and ({ Set: not null } or { AssociatedParameter: not null })
-            && (member is null || !RoomContracts.IsIgnored(member));
+        var kind = property.Get is null || (member is not null && RoomContracts.IsIgnored(member)) ? PartKind.Unread
+            : property is { Set: null, AssociatedParameter: null } ? PartKind.Computed
+            : PartKind.Member;
         var followsPolicy = member is not null && property.Name == (property.Options.PropertyNamingPolicy?.ConvertName(member.Name) ?? member.Name);
         return new(
-            isRead ? PartKind.Member : PartKind.Unread,
+            kind,
             property.IsExtensionData ? AnyName : property.Name,
             property is { Get: not null, CustomConverter: null } ? property.PropertyType : null,
             followsPolicy ? member!.Name : null);

@@ -26,9 +26,14 @@ internal sealed record ShapePart(PartKind Kind, string Name, string? Source = nu
 /// <param name="IsHarmlessIfUnused">Whether it is the name of an enum's member that has gone, without a new one that may have replaced it.</param>
 internal sealed record Lack(string Path, ShapePart Part, bool IsHarmlessIfUnused = false)
 {
+    /// <summary>The new member that may have replaced one which is now computed.</summary>
+    public ShapePart? Successor { get; init; }
+
     /// <summary>Continues a sentence about the type, and adds the remedies.</summary>
     public string Problem => Part.Kind switch
     {
+        PartKind.Member when Successor is { } next => $"now computes the member {Path}, and has the new member {next.Source ?? next.Name}, which would get "
+            + $"its default. Give the computed one [JsonIgnore]. If this is a rename, also give the new one [JsonPropertyName(\"{Part.Name}\")].",
         PartKind.Member => $"lacks the member {Path}. If you have renamed it, keep the stored name with [JsonPropertyName(\"{Part.Name}\")]. "
             + "If you have removed it, declare it with [JsonIgnore].",
         PartKind.Derived => $"lacks the derived type {Path}. Put it back, or keep its name with [JsonDerivedType(typeof(NewName), \"{Part.Name}\")].",
@@ -55,7 +60,7 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
     /// <summary>The <see cref="Loose"/> names of all members, at any depth.</summary>
     [JsonIgnore]
     public HashSet<string> Names => field ??= Types.SelectMany(parts => parts)
-        .Where(part => part.Kind is PartKind.Member or PartKind.Unread)
+        .Where(part => part.Kind is PartKind.Member || !IsRead(part.Kind))
         .SelectMany(part => new[] { Loose(part.Name), Loose(part.Source ?? part.Name) })
         .ToHashSet();
 
@@ -84,7 +89,7 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
         IEnumerable<ShapePart> PartsOf(JsonTypeInfo contract) => TypeModel.PartsOf(contract)
             .Where(part => part.Kind == PartKind.Derived || contract is not { Type.IsAbstract: true, PolymorphismOptions: not null })
             .OrderBy(part => $"{part.Kind} {part.Name}", StringComparer.Ordinal)
-            .Select(part => new ShapePart(part.Kind, part.Name, part.Source, part.Kind == PartKind.Unread ? null : Add(part.Type)));
+            .Select(part => new ShapePart(part.Kind, part.Name, part.Source, IsRead(part.Kind) ? Add(part.Type) : null));
     }
 
     /// <summary>Returns a name in a form that is the same under all naming policies of .NET.</summary>
@@ -105,6 +110,8 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
     /// <summary>Lists what an earlier shape has and this one lacks. A higher version has a migration, which declares any change.</summary>
     public IEnumerable<Lack> LacksOf(Shape earlier) =>
         earlier.Version != Version || earlier.Types is [] || Types is [] ? [] : Compare(earlier, before: 0, now: 0, path: "", []);
+
+    private static bool IsRead(PartKind kind) => kind is not (PartKind.Unread or PartKind.Computed);
 
     private static IEnumerable<ShapePart> NamesOf(JsonTypeInfo contract) => contract.Type.GetFields(BindingFlags.Public | BindingFlags.Static)
         .OrderBy(member => member.Name, StringComparer.Ordinal)
@@ -141,7 +148,7 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
         if (!seen.Add((before, now)) || (!Array.Exists(oldParts, part => part.Kind == PartKind.Case) && Array.Exists(newParts, IsCaseThatReadsAll)))
             return lacks;
         var added = newParts.Where(part => !oldParts.Any(old => IsSame(old, part))).ToList();
-        foreach (var old in oldParts.Where(part => part.Kind != PartKind.Unread))
+        foreach (var old in oldParts.Where(part => IsRead(part.Kind)))
         {
             var place = old.Kind is PartKind.Key or PartKind.Item ? $"{path}[]" : $"{path}.{old.Source ?? old.Name}".TrimStart('.');
             var same = Array.Find(newParts, part => IsSame(old, part));
@@ -152,11 +159,15 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
                 : added.Exists(part => part.Number == old.Number);
             if (!isKept)
                 lacks.Add(new(place, old, IsHarmlessIfUnused: old.Kind == PartKind.Name && added.Count == 0));
+            else if (same?.Kind == PartKind.Computed && Array.Find(newParts, IsNeverStored) is { } successor)
+                lacks.Add(new(place, old) { Successor = successor });
             else if (old.Type is { } oldType && same?.Type is { } newType)
                 lacks.AddRange(Compare(earlier, oldType, newType, place, seen));
         }
 
         return lacks;
+
+        bool IsNeverStored(ShapePart part) => part.Kind == PartKind.Member && !oldParts.Any(old => old.Kind != PartKind.Unread && IsSame(old, part));
 
         bool IsCaseThatReadsAll(ShapePart part) =>
             part is { Kind: PartKind.Case, Type: { } type } && Compare(earlier, before, type, path, [.. seen]).Count == 0;
@@ -164,7 +175,8 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
 
     private bool IsSame(ShapePart old, ShapePart part) => (old.Kind, part.Kind) switch
     {
-        (PartKind.Member or PartKind.Unread, PartKind.Member or PartKind.Unread) => HasName(part, old, IgnoresCase),
+        (PartKind.Member or PartKind.Unread or PartKind.Computed, PartKind.Member or PartKind.Unread or PartKind.Computed) =>
+            HasName(part, old, IgnoresCase),
         (PartKind.Name or PartKind.Number, PartKind.Name or PartKind.Number) => HasName(part, old, ignoresCase: true),
         _ => old.Kind == part.Kind && old.Name == part.Name,
     };

@@ -28,6 +28,22 @@ public class ShapeSpecs
         public bool IsEmpty => Balance == 0;
     }
 
+    private sealed record Aliased(long Funds = 0)
+    {
+        public long Balance => Funds;
+    }
+
+    private sealed record Retired(long Funds = 0)
+    {
+        [JsonIgnore]
+        public long Balance => Funds;
+    }
+
+    private sealed record Calculated(string? Owner = null)
+    {
+        public long Balance => Owner?.Length ?? 0;
+    }
+
     private sealed record Owned(string? Owner = null);
 
     private sealed record Box<T>(T Value);
@@ -72,6 +88,11 @@ public class ShapeSpecs
     [InlineData(typeof(Credit), typeof(Extended), "")]
     [InlineData(typeof(Credit), typeof(Ignored), "")]
     [InlineData(typeof(Computed), typeof(Credit), "")]
+    [InlineData(typeof(Credit), typeof(Aliased), "Balance")]
+    [InlineData(typeof(Credit), typeof(Retired), "")]
+    [InlineData(typeof(Extended), typeof(Calculated), "")]
+    [InlineData(typeof(Aliased), typeof(Credit), "Funds")]
+    [InlineData(typeof(Calculated), typeof(Aliased), "Owner")]
     [InlineData(typeof(Credit), typeof(JsonElement), "")]
     [InlineData(typeof(Box<Credit[]>), typeof(Box<ImmutableList<Credit>>), "")]
     [InlineData(typeof(Box<Credit[]>), typeof(Box<Renamed[]>), "Value[].Balance")]
