@@ -344,7 +344,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
 
     private RoomException FailureOfHeld(Step step) => Diverged(
         $"The retry cannot make {step.Call}, because it has not repeated {_journal.Unrepeated!.Call}, which an earlier run has made. {Remedy} "
-        + "If that run has caught a failure of this call and continued, stop at the failure instead.");
+        + "If that run has caught a failure of this call and continued, stop at the failure instead, or make the calls in parallel.");
 
     private async Task ExpireAsync(Step step, long milliseconds)
     {

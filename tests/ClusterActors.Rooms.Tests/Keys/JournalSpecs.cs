@@ -177,6 +177,24 @@ public sealed class JournalSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_retry_of_parallel_calls_makes_only_the_one_that_has_failed()
+    {
+        await _rooms["c"].CallAsync(Append("fails"));
+        var charge = _rooms.Script.Step(room =>
+        {
+            if (room.State.Text == " fails")
+                FailOnce();
+            room.Add();
+        });
+        string[] ids = ["b", "c", "d"];
+        var bill = _rooms.Script.Step(async (room, cancel) => string.Concat(await Task.WhenAll(ids.Select(id => room.Other(id).CallAsync(charge, cancel)))));
+
+        await RetryAsync(bill);
+
+        Assert.Equal((2, 1, 1, 1), (_runs, await CountAsync("b"), await CountAsync("c"), await CountAsync("d")));
+    }
+
+    [Fact]
     public async Task Parallel_calls_leave_in_their_order_after_the_write_that_they_share()
     {
         await Task.WhenAll(CountAsync("a"), CountAsync("b"));
