@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using ClusterActors.Actors.Data;
 using ClusterActors.Rooms.Json;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Time;
@@ -47,12 +48,12 @@ internal sealed class FleetShapes(IRoomStore store, RoomClock clock, string acce
 
     public bool Accepts(string change) => accepted.Split(',', StringSplitOptions.TrimEntries).Contains(change);
 
-    /// <summary>Ends the check.</summary>
+    /// <summary>Ends the wait for the check. A check that continues after that can still refuse.</summary>
     /// <param name="refusal">Why this worker must not run rooms; <see langword="null"/> if it may.</param>
     public void EndCheck(string? refusal)
     {
         Problem = refusal;
-        _checked.SetResult();
+        _checked.TrySetResult();
     }
 
     /// <summary>Waits for the end of the check.</summary>
@@ -108,19 +109,19 @@ internal sealed class FleetShapes(IRoomStore store, RoomClock clock, string acce
             : room with { State = state with { Layout = layout with { Retired = HistoryOf(roomType, ShapeRecord.State)?.Retired } } };
     }
 
-    /// <summary>Throws if <see cref="ProblemOfAsync"/> finds one in the input of a job.</summary>
-    public async ValueTask AdmitJobAsync(string roomType, string name, Lack[] lacks, CancellationToken cancellation)
+    /// <summary>Throws if <see cref="ProblemOfAsync"/> finds one.</summary>
+    public async ValueTask RequireExplainedAsync(string roomType, string subject, Lack[] lacks, CancellationToken cancellation)
     {
-        if (await ProblemOfAsync(roomType, ShapeRecord.Job + name, lacks, cancellation).ConfigureAwait(false) is { } problem)
+        if (await ProblemOfAsync(roomType, subject, lacks, cancellation).ConfigureAwait(false) is { } problem)
             throw new JsonException(problem);
     }
 
     /// <summary>Returns why a value must not be used, if it has a member that no stored shape explains; otherwise <see langword="null"/>.</summary>
     /// <remarks>The check at the start cannot see what arrives later without a shape, from an instance or a backup of version 0.17.</remarks>
-    private async ValueTask<string?> ProblemOfAsync(string roomType, string subject, Lack[] lacks, CancellationToken cancellation)
+    public async ValueTask<string?> ProblemOfAsync(string roomType, string subject, Lack[] lacks, CancellationToken cancellation)
     {
         // A newer release may have started since the last read.
-        while (_records.ContainsKey(roomType) && Unexplained().Any())
+        while (HasShapes(roomType) && Unexplained().Any())
         {
             var (record, version) = await ReadAsync(roomType, cancellation).ConfigureAwait(false);
             if (Unexplained().FirstOrDefault() is not { } first)
@@ -134,14 +135,24 @@ internal sealed class FleetShapes(IRoomStore store, RoomClock clock, string acce
 
         return null;
 
-        IEnumerable<Lack> Unexplained() => lacks.Where(lack => HistoryOf(roomType, subject)?.Explains(lack.Part.Name) != true);
+        IEnumerable<Lack> Unexplained() => lacks.Where(lack => !HistoriesOf(roomType, subject).Any(history => history.Explains(lack.Part.Name)));
     }
+
+    private static bool HasShapes(string roomType) => roomType != RoomNames.ScheduleType;
+
+    private static string ClassIn(string subject) => subject.Split(' ', '.', '+')[^1];
+
+    // The earlier shapes of a class of entries that has moved to another namespace are stored under its earlier name.
+    private IEnumerable<ShapeHistory> HistoriesOf(string roomType, string subject) => subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal)
+        ? (_records.GetValueOrDefault(roomType) ?? ShapeRecord.Empty).Subjects
+            .Where(each => each.Key.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal) && ClassIn(each.Key) == ClassIn(subject))
+            .Select(each => each.Value)
+        : HistoryOf(roomType, subject) is { } history ? [history] : [];
 
     private ShapeHistory? HistoryOf(string roomType, string subject) => _records.GetValueOrDefault(roomType)?.Subjects.GetValueOrDefault(subject);
 
-    // Schedules have no record.
     private bool IsFirstUse(string roomType, Type value, string kind) =>
-        !_noted.ContainsKey((roomType, value, kind)) && _noted.TryAdd((roomType, value, kind), true) && _records.ContainsKey(roomType);
+        !_noted.ContainsKey((roomType, value, kind)) && _noted.TryAdd((roomType, value, kind), true) && HasShapes(roomType);
 
     private async Task NoteAsync(string roomType, string subject, Shape shape)
     {

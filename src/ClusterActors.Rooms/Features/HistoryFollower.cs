@@ -115,7 +115,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
                 foreach (var item in await ReadFromAsync(_passed + 1, cancellation).ConfigureAwait(false))
                 {
                     _passedTime = item.Time;
-                    if (ChangeOf(++_passed, item) is { } entry)
+                    if (await ChangeOfAsync(++_passed, item, cancellation).ConfigureAwait(false) is { } entry)
                         yield return entry;
                 }
             }
@@ -220,8 +220,12 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
                 foreach (var item in items.Take((int)(last - number + 1)))
                 {
                     // A segment can be ahead of the log. Such an edit is told with a later head.
-                    if (item.Revision > _revision && item.Revision <= edits.Revision && ChangeOf(number, item) is { } change)
+                    if (item.Revision > _revision && item.Revision <= edits.Revision
+                        && await ChangeOfAsync(number, item, cancellation).ConfigureAwait(false) is { } change)
+                    {
                         yield return change;
+                    }
+
                     number++;
                 }
             }
@@ -231,30 +235,17 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     }
 
     /// <summary>Returns what to tell the reader about an entry. Clients rely on it that an edit is never for a number beyond their last.</summary>
-    private TItem? ChangeOf(long number, HistoryItem item)
+    private async ValueTask<TItem?> ChangeOfAsync(long number, HistoryItem item, CancellationToken cancellation)
     {
         var isNew = number > _given;
-        if (!TryRead(number, item, out var value))
+        var isForReader = IsFor<T>(item);
+        var (value, failure) = isForReader ? await ValueOfAsync<T>(number, item, cancellation).ConfigureAwait(false) : default;
+        if (failure is not null)
+            Report($"{failure.Message} Followers continue without it. Replace or erase the entry, or read it as another type.");
+        if (!isForReader || failure is not null)
             return isNew ? null : _toItem(_shortId, number, HistoryChangeKind.Erased, default, null);
         _given = Math.Max(_given, number);
         return _toItem(_shortId, number, isNew ? HistoryChangeKind.Appended : HistoryChangeKind.Replaced, value, FilterOf<T>(item));
-    }
-
-    private bool TryRead(long number, HistoryItem item, out T? value)
-    {
-        value = default;
-        if (!IsFor<T>(item))
-            return false;
-        try
-        {
-            value = ValueOf<T>(number, item);
-            return true;
-        }
-        catch (RoomException failure)
-        {
-            Report($"{failure.Message} Followers continue without it. Replace or erase the entry, or read it as another type.");
-            return false;
-        }
     }
 
     private void Report(string problem) => Context.MonitorOrNull?.Failed(_type, Room.Id, "entry", problem);

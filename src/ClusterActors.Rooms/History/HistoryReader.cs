@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
@@ -41,11 +42,16 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
             Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
         var page = await ReadPageAsync<T>(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
+        if (before > 1 && before <= Log.First)
+            throw Trimmed();
+        List<HistoryEntry<T>> entries = new(page.Count);
+        foreach (var (number, item) in page)
+        {
+            var (value, failure) = await ValueOfAsync<T>(number, item, cancellation).ConfigureAwait(false);
+            entries.Add(failure is null ? new HistoryEntry<T>(number, value!) { Hide = FilterOf<T>(item) } : throw failure);
+        }
 
-        // A serializer may not know the hidden class of a collection expression.
-        return before > 1 && before <= Log.First
-            ? throw Trimmed()
-            : page.ConvertAll(each => new HistoryEntry<T>(each.Number, ValueOf<T>(each.Number, each.Item)) { Hide = FilterOf<T>(each.Item) });
+        return entries;
     }
 
     protected static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };
@@ -97,26 +103,32 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     /// <summary>Whether an entry is neither erased nor of another class.</summary>
     protected bool IsFor<T>(HistoryItem item) => item.Value is { } value && !context.Types.Json.EntryClasses.IsOther(typeof(T), item.Class, value);
 
-    /// <exception cref="RoomException">The entry does not fit the type.</exception>
-    protected T ValueOf<T>(long number, HistoryItem item)
+    /// <summary>Returns the value of an entry, or why it does not fit the type.</summary>
+    /// <exception cref="RoomException">The stored shapes are needed, and cannot be read.</exception>
+    protected async ValueTask<(T? Value, RoomException? Failure)> ValueOfAsync<T>(long number, HistoryItem item, CancellationToken cancellation)
     {
+        T? value;
+        (string Subject, Lack[] Lacks)? doubt;
         try
         {
             var json = context.Types.Json.EntryClasses.ForReader(typeof(T), item.Class, item.Value!)!;
             var read = context.Types.Json.Dialects.Read(json, typeof(T));
-            if (item.Class is { } stored && read.Value is { } value && read.Unknown.Any() && stored != EntryClasses.NameOf(value.GetType()))
-                RequireSameMembers(stored, json, value.GetType(), read);
-            return (T)read.Value!;
+            if (item.Class is { } stored && read.Value?.GetType() is { } type && read.Unknown.Any() && stored != EntryClasses.NameOf(type))
+                RequireSameMembers(stored, json, type, read);
+            (value, doubt) = ((T?)read.Value, read.Unknown.Any() ? DoubtOf(item) : null);
         }
         catch (Exception failure) when (OutOfMemory.HasCaused(failure))
         {
-            throw new RoomException(RoomError.Overloaded, $"Entry {number} of the history of {room} cannot be read. {OutOfMemory.Problem}");
+            return (default, new(RoomError.Overloaded, $"Entry {number} of the history of {room} cannot be read. {OutOfMemory.Problem}"));
         }
         catch (Exception failure)
         {
-            throw new RoomException(
-                RoomError.UnreadableState, $"Entry {number} of the history of {room} cannot be read as {typeof(T).Name}: {failure.Message}");
+            return (default, Unreadable<T>(number, failure.Message));
         }
+
+        return doubt is var (subject, lacks) && await ProblemOfAsync(subject, lacks, cancellation).ConfigureAwait(false) is { } problem
+            ? (default, Unreadable<T>(number, problem))
+            : (value, null);
     }
 
     /// <summary>Returns the <see cref="IStoredEntry.Hide"/> of an entry that is read as a type.</summary>
@@ -151,6 +163,29 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
                 + "Put that class back. If you have renamed it, declare the member with [JsonPropertyName] or [JsonIgnore].");
         }
     }
+
+    private static bool GetsDefault(JsonObject members, JsonTypeInfo contract) => TypeModel.PartsOf(JsonParts.DerivedContract(members, contract))
+        .Any(part => part.Kind == PartKind.Member && !members.Any(member => Shape.Loose(member.Key) == Shape.Loose(part.Name)));
+
+    private RoomException Unreadable<T>(long number, string problem) =>
+        new(RoomError.UnreadableState, $"Entry {number} of the history of {room} cannot be read as {typeof(T).Name}: {problem}");
+
+    /// <summary>Returns the members of an entry that its class lacks, if another member gets its default. A shape must explain them (R21).</summary>
+    /// <remarks>An entry is never saved again, so unknown members alone lose nothing. Their shape can also be stored after the entry.</remarks>
+    private (string Subject, Lack[] Lacks)? DoubtOf(HistoryItem item)
+    {
+        var json = context.Types.Json;
+        if (context.Node.Shapes is null || item.Class is null || json.EntryClasses.ContractsOf(item.Class) is not [var stored])
+            return null;
+        var root = json.RootOf(stored.Type);
+        var read = json.Dialects.Read(item.Value!, root);
+        return JsonParts.ObjectsIn(RoomJson.Parse(item.Value!), read.Dialect.Options.GetTypeInfo(root)).Any(each => GetsDefault(each.Json, each.Contract))
+            ? (ShapeRecord.Entry + root, Shape.LacksIn(read.Unknown))
+            : null;
+    }
+
+    private Task<string?> ProblemOfAsync(string subject, Lack[] lacks, CancellationToken cancellation) =>
+        RetryAsync(token => context.Node.Shapes!.ProblemOfAsync(room.Type, subject, lacks, token).AsTask(), cancellation);
 
     /// <summary>Returns where to begin in order to reach an entry. The segments of a block can be found only in ascending order.</summary>
     private long RunOf(long last) => Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));

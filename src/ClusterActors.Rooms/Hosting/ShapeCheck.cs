@@ -27,21 +27,33 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
     // The fleet store first replies when enough workers have started and have elected a leader.
     private static readonly TimeSpan GiveUpRoomsAfter = TimeSpan.FromMinutes(1);
 
+    /// <summary>Lets a restart run its rooms while the stored shapes cannot be read; <see langword="null"/> if the store has no partitions.</summary>
+    public PassedRelease? Passed { get; init; }
+
+    private IEnumerable<RoomType> Types =>
+        runtime.Types.All.Where(type => type.Name != RoomNames.ScheduleType).OrderBy(type => type.Name, StringComparer.Ordinal);
+
+    private string Release => field ??= Shape.HashOf(string.Join('\n', Types.SelectMany(
+        type => ShapesOf(type, []).OrderBy(each => each.Key, StringComparer.Ordinal),
+        (type, each) => $"{type.Name} {BuildOf(type)} {each.Key} {each.Value.Id}")));
+
     /// <summary>Repeats the check until the store has replied.</summary>
-    /// <param name="onWait">Called when the <see cref="FleetShapes.Problem"/> has a new cause.</param>
+    /// <param name="onWait">Called when the <see cref="FleetShapes.Problem"/> has a new cause, or has ended early.</param>
     /// <returns>Why this worker must not start; <see langword="null"/> if it may.</returns>
     /// <exception cref="OperationCanceledException">The node has ended.</exception>
     public async Task<string?> RunAsync(Action onWait)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var giveUpAt = runtime.Clock.Uptime + (long)GiveUpRoomsAfter.TotalMilliseconds;
+        var hasPassed = false;
         while (true)
         {
             try
             {
+                hasPassed = hasPassed || Passed?.Is(Release) == true;
+
                 // Nothing is stored for a release that does not start.
-                var types = runtime.Types.All.Where(type => type.Name != RoomNames.ScheduleType).OrderBy(type => type.Name, StringComparer.Ordinal);
-                var verdicts = await Task.WhenAll(types.Select(JudgeAsync)).ConfigureAwait(false);
+                var verdicts = await Task.WhenAll(Types.Select(JudgeAsync)).ConfigureAwait(false);
                 if (verdicts.Where(verdict => verdict.Problems.Count > 0 && !shapes.Accepts(verdict.Change)).ToList() is [_, ..] refused)
                 {
                     return $"this release cannot read all that an earlier one has stored. {Describe(refused)} "
@@ -50,6 +62,8 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
 
                 if (Array.TrueForAll(await Task.WhenAll(verdicts.Select(TryStoreAsync)).ConfigureAwait(false), isStored => isStored))
                 {
+                    if (!hasPassed)
+                        Passed?.Write(Release);
                     runtime.Hosting.Change(state => state with { Survey = null });
                     return null;
                 }
@@ -57,11 +71,21 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
             catch (Exception failure) when (!ended.IsCancellationRequested)
             {
                 var cause = failure is OperationCanceledException ? "the store did not reply" : failure.Message;
-                shapes.Problem = $"this worker cannot compare its room types with the stored ones yet: {cause}";
+                if (!hasPassed)
+                {
+                    shapes.Problem = $"this worker cannot compare its room types with the stored ones yet: {cause}";
+                }
+                else if (shapes.Problem is not null)
+                {
+                    // It is as safe as a worker that has never stopped.
+                    log.Info("The rooms start before their shapes can be read, because this release has run here before: {Cause}", cause);
+                    shapes.EndCheck(refusal: null);
+                }
+
                 onWait();
 
                 // The probe of the store tolerates one partition that is down, and that can be the one with the shapes.
-                if (runtime.Clock.Uptime >= giveUpAt)
+                if (!hasPassed && runtime.Clock.Uptime >= giveUpAt)
                     runtime.Hosting.Change(state => state.Outage is null ? state with { Survey = shapes.Problem } : state);
                 await runtime.Clock.DelayAsync(FleetShapes.RetryDelay, ended).ConfigureAwait(false);
             }
@@ -77,6 +101,8 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
 
     private static string Describe(RoomType type, string subject, Lack lack) =>
         $"The {subject} of the room type {type.Name} {lack.Problem}{(subject == ShapeRecord.State ? " A migration with IMigrateState works too." : "")}";
+
+    private static string BuildOf(RoomType type) => Shape.HashOf($"{type.Class} {type.Class.Module.ModuleVersionId}");
 
     private static bool IsFoundByUse(string subject) => subject != ShapeRecord.State && !subject.StartsWith(ShapeRecord.Call, StringComparison.Ordinal);
 
@@ -120,17 +146,14 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
         var record = stored ?? ShapeRecord.Empty;
 
         // A build that has run before is a rollback, even if a later one was the first to use one of its jobs or entries.
-        var build = Shape.HashOf($"{type.Class} {type.Class.Module.ModuleVersionId}");
+        var build = BuildOf(type);
         foreach (var (subject, shape) in own.Where(each => record.Builds.Contains(build) && IsFoundByUse(each.Key)))
             record = record.With(subject, record.Subjects[subject].Beside(shape));
-        List<(string Subject, Lack Lack)> lacks =
-        [
-            .. own.SelectMany(each => record.Subjects.GetValueOrDefault(each.Key)?.LacksOf(each.Value) ?? [], (each, lack) => (each.Key, lack)),
-        ];
+        List<(string Subject, Lack Lack)> lacks = [.. own.SelectMany(each => record.LacksOf(each.Key, each.Value), (each, lack) => (each.Key, lack))];
 
-        // Without rooms, the earlier shapes have left nothing. They are forgotten, so that they are checked if they come back.
+        // Without rooms, the earlier shapes have left nothing. They are forgotten, so that what a running instance saves later is noticed.
         if (lacks.Count > 0 && !await SearchAsync(() => values.HasRoomsAsync().AsTask(), assumed: true).ConfigureAwait(false))
-            (record, lacks) = (ShapeRecord.Empty, []);
+            (record, lacks) = (record.Forgetting(), []);
         foreach (var each in lacks.FindAll(each => each.Lack.IsHarmlessIfUnused))
         {
             var inSegments = each.Subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal);

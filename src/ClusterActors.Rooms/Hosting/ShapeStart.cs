@@ -1,8 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
+using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway;
+using ClusterActors.Membership.Hosting;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Storage;
 
 namespace ClusterActors.Rooms.Hosting;
 
@@ -30,7 +33,7 @@ internal static class ShapeStart
         var log = Logging.GetLogger(node.System, typeof(Room));
         if (canFail)
             Report();
-        var check = new ShapeCheck(runtime, shapes, log, ended).RunAsync(Report);
+        var check = new ShapeCheck(runtime, shapes, log, ended) { Passed = PassedOf(node, runtime, log) }.RunAsync(Report);
         await ((Task)check).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (ended.IsCancellationRequested)
             return;
@@ -49,4 +52,10 @@ internal static class ShapeStart
 
         void Report() => readiness.ShapeProblem = shapes.Problem;
     }
+
+    // Only the fleet store of a fleet can be down in part. A worker without partitions must leave no data in its folder.
+    private static PassedRelease? PassedOf(NodeContext node, RoomRuntime runtime, ILoggingAdapter log) =>
+        runtime.Node.Store is FleetRoomStore && node.Find<FleetMembership>() is not null && node.Settings.FleetStore.HoldsPartitions
+            ? new(NodeFolder.PathOf(node.Settings.DataDirectory, node.Settings.Node, PassedRelease.FileName), log)
+            : null;
 }

@@ -244,7 +244,11 @@ internal sealed class JobRunner
         {
             var input = known.Carrier.Read(job.Input, out var unknown);
             if (_context.Node.Shapes is { } shapes)
-                await shapes.AdmitJobAsync(execution.Room.Type, job.Type, Shape.LacksIn(unknown), execution.Token).ConfigureAwait(false);
+            {
+                await shapes.RequireExplainedAsync(execution.Room.Type, ShapeRecord.Job + job.Type, Shape.LacksIn(unknown), execution.Token)
+                    .ConfigureAwait(false);
+            }
+
             var scope = _context.Services.CreateAsyncScope();
             await using (scope.ConfigureAwait(false))
                 await known.Class.RunAsync(scope.ServiceProvider, input, context, execution.Token).ConfigureAwait(false);

@@ -69,12 +69,8 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
 
         return new() { Rooms = listed, Unreadable = unreadable, Next = next };
 
-        Task<(List<InspectedRoom> Rooms, string? Next)> ReadStoreAsync() => StoreReads.RetryAsync(
-            context,
-            Type,
-            $"list the rooms of the type {Type}",
-            token => ReadAsync(context, room => !room.Record.IsEmpty || room.Problem is not null, token),
-            cancellation);
+        Task<(List<InspectedRoom> Rooms, string? Next)> ReadStoreAsync() =>
+            StoreReads.RetryAsync(context, Type, $"list the rooms of the type {Type}", token => ReadAdmittedAsync(context, token), cancellation);
     }
 
     /// <summary>Reads the page once.</summary>
@@ -131,6 +127,22 @@ internal sealed record RoomListing(string Type, string Prefix, string? After, in
             return;
         var problem = $"The value {Wording.Quote(text)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.";
         throw new InvalidInput(InvalidInput.Id, problem).For(text, name);
+    }
+
+    /// <summary>Reads the rooms that exist. One with a member that no shape explains is as unreadable here as for a call (R21).</summary>
+    private async Task<(List<InspectedRoom> Rooms, string? Next)> ReadAdmittedAsync(RoomContext context, CancellationToken cancellation)
+    {
+        var (rooms, next) = await ReadAsync(context, room => !room.Record.IsEmpty || room.Problem is not null, cancellation).ConfigureAwait(false);
+        for (var index = 0; index < rooms.Count; index++)
+        {
+            if (rooms[index] is { Lacks: [_, ..] } room && context.Node.Shapes is { } shapes
+                && await shapes.ProblemOfAsync(Type, ShapeRecord.State, room.Lacks, cancellation).ConfigureAwait(false) is { } problem)
+            {
+                rooms[index] = room with { State = null, Problem = problem };
+            }
+        }
+
+        return (rooms, next);
     }
 
     private RoomException Unreadable(InspectedRoom room) => new(

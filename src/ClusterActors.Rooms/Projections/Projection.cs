@@ -3,6 +3,7 @@ using ClusterActors.Protocol;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
@@ -242,7 +243,7 @@ internal sealed class Projection : IDisposable
     private async Task DeliverAsync(Delivery delivery)
     {
         Dictionary<string, string> unreadable = [];
-        var rooms = ReadStates(delivery, unreadable);
+        var rooms = await ReadStatesAsync(delivery, unreadable).ConfigureAwait(false);
         var error = rooms.Count == 0 ? null : await TryApplyAsync(delivery, rooms).ConfigureAwait(false);
         _context.Monitor.Health.NoteDelivery(Name, rooms.Select(room => new RoomKey(_type.Name, room.Copy.Id)), error, delivery.StartedAt);
         if (delivery.Lane == Lane.Failing)
@@ -260,14 +261,19 @@ internal sealed class Projection : IDisposable
         });
     }
 
-    private List<(RoomCopy Copy, object? State)> ReadStates(Delivery delivery, Dictionary<string, string> unreadable)
+    private async Task<List<(RoomCopy Copy, object? State)>> ReadStatesAsync(Delivery delivery, Dictionary<string, string> unreadable)
     {
+        var shapes = _context.Node.Shapes;
+        using var timeout = shapes is null ? null : NewTimeout();
         List<(RoomCopy, object?)> rooms = new(delivery.Rooms.Count);
         foreach (var copy in delivery.Rooms)
         {
             try
             {
-                rooms.Add((copy, copy.ReadState(_type.State!)));
+                var state = copy.ReadState(_type.State!);
+                if (shapes is not null && state is { Lacks: [_, ..] lacks })
+                    await shapes.RequireExplainedAsync(_type.Name, ShapeRecord.State, lacks, timeout!.Token).ConfigureAwait(false);
+                rooms.Add((copy, state?.Value));
             }
             catch (Exception failure)
             {

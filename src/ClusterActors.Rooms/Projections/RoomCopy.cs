@@ -58,7 +58,7 @@ internal sealed record RoomCopy(string Id, long Version, byte[]? State, int? Sta
     }
 
     /// <summary>Migrates and deserializes the state; <see langword="null"/> for a deletion. It can throw anything.</summary>
-    public object? ReadState(StateFormat format) => Problem is not null
+    public LoadedState? ReadState(StateFormat format) => Problem is not null
         ? throw new JsonException(Problem)
-        : format.Read(RoomRecord.Empty with { State = State, StateVersion = StateVersion, Naming = Naming })?.Value;
+        : format.Read(RoomRecord.Empty with { State = State, StateVersion = StateVersion, Naming = Naming });
 }

@@ -63,6 +63,7 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
     // Half of what a store takes.
     private const int MaxBytes = 512 * 1024;
     private const int MaxBuilds = 50;
+    private const int MaxForgotten = 2000;
 
     private static readonly JsonSerializerOptions Format = new(JsonSerializerOptions.Web)
     {
@@ -75,6 +76,9 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
 
     /// <summary>The latest builds of the room's class that have started. One may have run before a job or a class of entries was first used.</summary>
     public ImmutableList<string> Builds { get; init; } = [];
+
+    /// <summary>The hashes of the latest shapes that were replaced while the type had no rooms. They can start again, but explain no member.</summary>
+    public ImmutableList<string> Forgotten { get; init; } = [];
 
     /// <summary>Reads a record; <see langword="null"/> if it is damaged. The stored rooms then stand in for it, as they do for a missing one.</summary>
     public static ShapeRecord? Parse(ReadOnlySpan<byte> json)
@@ -95,6 +99,17 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
 
     /// <summary>Returns the record after a build has started. It returns the same object for a known one.</summary>
     public ShapeRecord WithBuild(string build) => Builds.Contains(build) ? this : this with { Builds = [.. Builds.TakeLast(MaxBuilds - 1), build] };
+
+    /// <summary>Lists what a new shape of a subject lacks.</summary>
+    public IEnumerable<Lack> LacksOf(string subject, Shape shape) =>
+        Forgotten.Contains(HashOf(subject, shape)) ? [] : Subjects.GetValueOrDefault(subject)?.LacksOf(shape) ?? [];
+
+    /// <summary>Returns the record in which all shapes are <see cref="Forgotten"/>.</summary>
+    public ShapeRecord Forgetting()
+    {
+        var hashes = Subjects.SelectMany(each => each.Value.Shapes, (each, shape) => HashOf(each.Key, shape)).ToList();
+        return this with { Subjects = Empty.Subjects, Forgotten = [.. Forgotten.Except(hashes).Concat(hashes).TakeLast(MaxForgotten)] };
+    }
 
     /// <summary>Returns the record that a fleet needs once it has the rooms of a backup too.</summary>
     /// <returns>The same object if the backup adds nothing, and <see langword="null"/> if the running release lacks something of it.</returns>
@@ -137,4 +152,6 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
             ? (this with { Subjects = Subjects.Remove(call) }).ToJson()
             : json;
     }
+
+    private static string HashOf(string subject, Shape shape) => Shape.HashOf($"{subject} {shape.Id}");
 }

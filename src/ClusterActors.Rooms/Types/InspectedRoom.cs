@@ -14,13 +14,17 @@ internal sealed record InspectedRoom(string Id, RoomRecord Record, object? State
     /// <summary>Whether the room was deleted or has never saved anything, and has no one-way calls.</summary>
     public bool IsEmpty => Record.IsEmpty && Problem is null && Record.Relations.Outgoing.All(call => call.IsEnd);
 
+    /// <inheritdoc cref="LoadedState.Lacks"/>
+    public Lack[] Lacks { get; private init; } = [];
+
     public static InspectedRoom Of(string id, StoredRoom stored, RoomType? type)
     {
         var record = RoomRecord.Empty;
         try
         {
             record = RoomRecordJson.Read(stored.Json, out _);
-            return new(id, record, type?.State!.Read(record)?.Value, Problem: null);
+            var state = type?.State!.Read(record);
+            return new(id, record, state?.Value, Problem: null) { Lacks = state?.Lacks ?? [] };
         }
         catch (Exception failure)
         {

@@ -30,6 +30,11 @@ public sealed partial class ShapeCheckSpecs
 
     private sealed record Renamed(long Funds = 0);
 
+    private sealed record Aliased(long Funds = 0)
+    {
+        public long Balance => Funds;
+    }
+
     private sealed record Card(string Name = "Ann", string? Fax = "555");
 
     private sealed record MailCard(string Name = "Ann", string? Email = "ann@example.com", [property: JsonIgnore] string? Fax = null);
@@ -141,13 +146,34 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
-    public async Task A_type_without_rooms_is_not_checked_and_its_earlier_shapes_are_forgotten()
+    public async Task A_renamed_member_fails_the_start_although_a_computed_one_has_its_old_name()
+    {
+        await SaveAsync(new Credit());
+
+        Assert.Contains("computes the member Balance, and has the new member Funds", await RefusalOfAsync<ShopRoom<Aliased>>(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_type_without_rooms_is_not_checked_and_its_earlier_releases_can_come_back()
     {
         Assert.Null(await RefusalOfAsync<ShopRoom<Credit>>());
+        Assert.Null(await RefusalOfAsync<ShopRoom<Card>>());
 
         await SaveAsync(new Renamed(100));
 
-        Assert.Contains("lacks the member Funds", await RefusalOfAsync<ShopRoom<Credit>>(), StringComparison.Ordinal);
+        Assert.Contains("lacks the member Funds", await RefusalOfAsync<ShopRoom<Line>>(), StringComparison.Ordinal);
+        Assert.Null(await RefusalOfAsync<ShopRoom<Credit>>());
+    }
+
+    [Fact]
+    public async Task A_room_that_the_earlier_release_saves_after_such_a_start_is_unreadable()
+    {
+        Assert.Null(await RefusalOfAsync<ShopRoom<Credit>>());
+        Assert.Null(await RefusalOfAsync<ShopRoom<Renamed>>());
+
+        await StoreAsync(RecordOf("""{"balance":100}"""));
+
+        Assert.Equal(RoomError.UnreadableState, (await Assert.ThrowsAsync<RoomException>(() => ReadAsync<ShopRoom<Renamed>>())).Error);
     }
 
     [Theory]
@@ -260,6 +286,56 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    public async Task A_list_fails_for_such_a_room()
+    {
+        await using var rooms = await StartAsync<ShopRoom<Renamed>>();
+        await StoreAsync(RecordOf("""{"balance":100}"""));
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.ListAsync<ShopRoom<Renamed>, Renamed>());
+
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Contains("lacks the member $.balance", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("Renamed { Funds = 0 }", await ReadAsync<ShopRoom<Renamed>>(ChangeIn(failure.Message)));
+        Assert.Single((await rooms.Runtime.ListAsync<ShopRoom<Renamed>, Renamed>()).Rooms);
+    }
+
+    [Fact]
+    public async Task A_projection_does_not_get_such_a_room()
+    {
+        await using var rig = await new ProjectionRig().StartAsync();
+        Assert.Null(await CheckAsync(rig.Rooms, AttachShapes(rig.Rooms, accepted: "")));
+        await rig.PutAsync("a", """{"format":1,"state":{"total":5},"stateVersion":1}""");
+        await rig.PutAsync("b", count: 1);
+
+        await rig.RebuildAsync();
+
+        await Eventually.HoldsAsync(
+            () => rig.Table.Rows.ContainsKey("b") && (rig.Table.Rows.ContainsKey("a") || !rig.Rooms.Failures.IsEmpty), "both are delivered or reported");
+        Assert.Equal("b=1", rig.Table.Content);
+        await rig.PutAsync("a", count: 5);
+        await rig.Table.ShowsAsync("a=5 b=1");
+    }
+
+    [Fact]
+    public async Task An_entry_that_arrives_later_is_unreadable_if_it_has_a_member_of_no_shape_and_would_get_a_default()
+    {
+        await using var rooms = await StartAsync<ShopRoom<Credit>>();
+        await StoreAsync(RoomRecord.Empty with { History = HistoryLog.Empty.WithAppended([Item("""{"amount":5}"""), Item("""{"cents":7,"note":"x"}""")]) });
+        var room = rooms.Runtime.Get<ShopRoom<Credit>>(Key.Id);
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => room.ReadHistoryAsync<Charge>());
+
+        Assert.Equal(RoomError.UnreadableState, failure.Error);
+        Assert.Contains("lacks the member $.amount", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(new HistoryEntry<Charge>(2, new(7)), await room.WatchHistoryAsync<Charge>().FirstAsync());
+        Assert.Contains("entry", rooms.Failures);
+        await using var accepting = await StartAsync<ShopRoom<Credit>>(ChangeIn(failure.Message));
+        Assert.Equal(2, (await accepting.Runtime.Get<ShopRoom<Credit>>(Key.Id).ReadHistoryAsync<Charge>()).Count);
+
+        static HistoryItem Item(string json) => new(1, Encoding.UTF8.GetBytes(json)) { Class = typeof(Charge).ToString() };
+    }
+
+    [Fact]
     public async Task A_job_that_arrives_later_with_a_member_of_no_shape_fails()
     {
         await using var rooms = await StartAsync<ShopRoom<Credit>>();
@@ -313,6 +389,39 @@ public sealed partial class ShapeCheckSpecs
         {
             clock.Advance(FleetShapes.RetryDelay);
             return check.IsCompleted;
+        }
+    }
+
+    [Fact]
+    public async Task Only_the_release_that_has_last_run_on_a_worker_serves_while_the_shapes_cannot_be_read()
+    {
+        using var folder = new TemporaryFiles();
+        var passed = new PassedRelease(Path.Combine(folder.Root, PassedRelease.FileName), NoLogger.Instance);
+        await SaveAsync(new Credit());
+        await using (var first = Harness<ShopRoom<Credit>>("", out var firstShapes))
+            Assert.Null(await new ShapeCheck(first.Runtime, firstShapes, NoLogger.Instance, default) { Passed = passed }.RunAsync(() => { }));
+        await using var same = Harness<ShopRoom<Credit>>("", out _);
+        await using var other = Harness<ShopRoom<Renamed>>("", out _);
+        var partition = new FaultyStore(_store) { Outage = new IOException("its partition is away") };
+
+        var (sameCheck, otherCheck) = (await BeginAsync(same), await BeginAsync(other));
+
+        Assert.Null(same.Runtime.Node.Shapes!.Problem);
+        Assert.Equal("Credit { Balance = 100 }", await same.Runtime.Get<ShopRoom<Credit>>(Key.Id).CallAsync(new Get()));
+        Assert.Contains("its partition is away", other.Runtime.Node.Shapes!.Problem, StringComparison.Ordinal);
+        Lack[] unknown = [new("$.fax", new(PartKind.Member, "fax"))];
+        await Assert.ThrowsAsync<IOException>(() => same.Runtime.Node.Shapes.ProblemOfAsync(Key.Type, ShapeRecord.State, unknown, default).AsTask());
+        partition.Outage = null;
+        Assert.Null(await sameCheck);
+        Assert.Contains("lacks the member Balance", await otherCheck, StringComparison.Ordinal);
+
+        async Task<Task<string?>> BeginAsync(RoomHarness rooms)
+        {
+            var (shapes, failed) = (new FleetShapes(partition, rooms.Runtime.Clock, "", default), RoomHarness.Gate());
+            rooms.Runtime.Context.Attach(rooms.Runtime.Node with { Shapes = shapes }, rooms.Runtime.Monitor);
+            var check = new ShapeCheck(rooms.Runtime, shapes, NoLogger.Instance, default) { Passed = passed }.RunAsync(() => failed.TrySetResult());
+            await failed.Task;
+            return check;
         }
     }
 
@@ -373,14 +482,20 @@ public sealed partial class ShapeCheckSpecs
         return refusal;
     }
 
+    private static FleetShapes AttachShapes(RoomHarness rooms, string accepted)
+    {
+        var shapes = new FleetShapes(rooms.Store, rooms.Runtime.Clock, accepted, default);
+        rooms.Runtime.Context.Attach(rooms.Runtime.Node with { Shapes = shapes }, rooms.Runtime.Monitor);
+        return shapes;
+    }
+
     private RoomHarness Harness<TRoom>(string accepted, out FleetShapes shapes)
         where TRoom : Room
     {
         var rooms = new RoomHarness(_store, services: services => _ = typeof(TRoom) == typeof(BillingRoom<SetCents>)
             ? services.AddRoom<TRoom>().AddRoomJob<PayJob<SetCents>>()
             : services.AddRoom<TRoom>().AddRoomJob<PayJob<SetPence>>());
-        shapes = new FleetShapes(rooms.Store, rooms.Runtime.Clock, accepted, default);
-        rooms.Runtime.Context.Attach(rooms.Runtime.Node with { Shapes = shapes }, rooms.Runtime.Monitor);
+        shapes = AttachShapes(rooms, accepted);
         return rooms;
     }
 
