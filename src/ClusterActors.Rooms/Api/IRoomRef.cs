@@ -135,7 +135,9 @@ public interface IRoomRef
     /// <param name="before">Reads only entries with a lower number; <see langword="null"/> to begin with the newest.</param>
     /// <param name="limit">The maximum number of entries, 1 to 1,000.</param>
     /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="RoomException">The store is unavailable. Or, as a refusal with the code <c>trimmed</c>, all those entries were trimmed.</exception>
+    /// <exception cref="RoomException">
+    /// The store is unavailable, or this instance has no memory for the entries. Or, as a refusal with the code <c>trimmed</c>, all of them were trimmed.
+    /// </exception>
     Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default);
 
     /// <summary>Gives each entry after a number once and in order, and then the new ones, also through a move or a crash of the room.</summary>

@@ -99,13 +99,6 @@ internal sealed class RoomRef : IRoomRef
         ? calls.LookUpAsync<bool>(Key, () => StoreReads.ExistsAsync(Context, Key, cancellation), BitConverter.GetBytes, bytes => bytes is [1])
         : StoreReads.ExistsAsync(Context, Key, cancellation);
 
-    /// <summary>Like <see cref="ExistsAsync"/>, as a part of a watch's start. A client can order any number of those at once.</summary>
-    public async Task<bool> ExistsForWatchAsync(CancellationToken cancellation)
-    {
-        using var admission = await _features.Feeds.AdmitAsync(Key, cancellation).ConfigureAwait(false);
-        return await ExistsAsync(cancellation).ConfigureAwait(false);
-    }
-
     public Task SubscribeAsync(IClient client) =>
         SubscribeAsync(client, client?.State is IUserOfClient hub ? hub.UserIdentifier : client?.Admission.User);
 
@@ -151,7 +144,8 @@ internal sealed class RoomRef : IRoomRef
     {
         InvalidInput.CheckRange(before ?? 0, min: 0, name: nameof(before));
         InvalidInput.CheckRange(limit, min: 1, HistoryReader.MaxLimit);
-        return new HistoryReader(Context, _features.Segments, Key, Reader).ReadAsync<T>(before, limit, cancellation);
+        var isUrgent = RoomTurn.Current is { IsOver: false } || JobScope.IsActive;
+        return HistoryPages.ReadAsync<T>(_features, Key, Reader, before, limit, isUrgent, cancellation);
     }
 
     public IAsyncEnumerable<HistoryEntry<T>> WatchHistoryAsync<T>(long after = 0, CancellationToken cancellation = default)

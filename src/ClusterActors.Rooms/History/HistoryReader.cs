@@ -35,13 +35,15 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     /// <summary>How much of the history the room has allowed a checked reader.</summary>
     protected HistoryExtent Allowed { get; set; }
 
-    /// <inheritdoc cref="IRoomRef.ReadHistoryAsync"/>
-    public async Task<IReadOnlyList<HistoryEntry<T>>> ReadAsync<T>(long? before, int limit, CancellationToken cancellation)
+    /// <summary>Like <see cref="IRoomRef.ReadHistoryAsync"/>. After each segment, it asks whether it may hold the stored bytes of its entries.</summary>
+    /// <returns><see langword="null"/> if it may not.</returns>
+    public async Task<IReadOnlyList<HistoryEntry<T>>?> TryReadAsync<T>(long? before, int limit, Func<long, bool> tryHold, CancellationToken cancellation)
     {
         if (reader is not null)
             Allowed = await AskAsync(reader, cancellation).ConfigureAwait(false);
         Log = await ReadLogAsync(cancellation).ConfigureAwait(false);
-        var page = await ReadPageAsync<T>(before ?? long.MaxValue, limit, cancellation).ConfigureAwait(false);
+        if (await ReadPageAsync<T>(before ?? long.MaxValue, limit, tryHold, cancellation).ConfigureAwait(false) is not { } page)
+            return null;
         if (before > 1 && before <= Log.First)
             throw Trimmed();
         List<HistoryEntry<T>> entries = new(page.Count);
@@ -191,25 +193,38 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
     private long RunOf(long last) => Math.Max(Log.First, last > Log.Archived ? Log.Archived + 1 : HistoryLog.BlockOf(last));
 
     /// <summary>Reads the newest entries before a number that are neither erased nor of another class, newest first.</summary>
-    private async Task<List<(long Number, HistoryItem Item)>> ReadPageAsync<T>(long before, int limit, CancellationToken cancellation)
+    private async Task<List<(long Number, HistoryItem Item)>?> ReadPageAsync<T>(
+        long before, int limit, Func<long, bool> tryHold, CancellationToken cancellation)
     {
         var id = Log.Id;
         List<(long Number, HistoryItem Item)> page = [];
         for (var last = Math.Min(Log.Last, before - 1); page.Count < limit && last >= Log.First;)
         {
-            var first = RunOf(last);
-            List<HistoryItem> run = [];
-            while (first + run.Count <= last && await ReadFromAsync(first + run.Count, cancellation).ConfigureAwait(false) is [_, ..] items)
-                run.AddRange(items);
-            if (Log.Id != id)
-                return await ReadPageAsync<T>(before, limit, cancellation).ConfigureAwait(false);
-            if (first + run.Count <= last)
-                continue;
-            for (; last >= first && page.Count < limit; last--)
+            var (first, pageBytes) = (RunOf(last), page.Sum(entry => (long)entry.Item.Bytes));
+            var next = first;
+
+            // The newest entries of the run, as far as the page has room for them.
+            Queue<(long Number, HistoryItem Item)> run = [];
+            while (next <= last && await ReadFromAsync(next, cancellation).ConfigureAwait(false) is [_, ..] items)
             {
-                if (run[(int)(last - first)] is var item && IsFor<T>(item))
-                    page.Add((last, item));
+                for (var index = 0; index < items.Count && next <= last; index++, next++)
+                {
+                    if (IsFor<T>(items[index]))
+                        run.Enqueue((next, items[index]));
+                    if (page.Count + run.Count > limit)
+                        run.Dequeue();
+                }
+
+                if (!tryHold(pageBytes + run.Sum(entry => entry.Item.Bytes)))
+                    return null;
             }
+
+            if (Log.Id != id)
+                return await ReadPageAsync<T>(before, limit, tryHold, cancellation).ConfigureAwait(false);
+            if (next <= last)
+                continue;
+            page.AddRange(run.Reverse());
+            last = first - 1;
         }
 
         return page;

@@ -13,7 +13,7 @@ namespace ClusterActors.Rooms.Memory;
 /// Between two samples, every allocated byte counts as used, so a burst cannot outrun the guard. A start that has waited for half of
 /// <c>CallTimeout</c> is refused too. A container's memory includes native memory, but not cached files. With cgroup v2, it includes socket
 /// buffers and kernel memory. A container that cannot see its parent counts only its own memory, and learns the parent's limit only with
-/// cgroup v1. <see cref="WatchGuard"/> admits the watches, from the same samples.
+/// cgroup v1. <see cref="WatchGuard"/> admits watches and reads, from the same samples.
 /// </remarks>
 internal sealed class MemoryGuard : IDisposable
 {
@@ -166,13 +166,13 @@ internal sealed class MemoryGuard : IDisposable
         {
             var use = Sample(memory);
             Watches.Update(_pressure, use);
-            if (_pressure.ShouldCollect(use, _context.Clock.Uptime, Watches.HasWaiters))
+            if (_pressure.ShouldCollect(use, _context.Clock.Uptime, Watches.AwaitedBytes))
             {
                 use = Collect(memory);
-                Watches.Update(_pressure, use);
+                Watches.Update(_pressure, use, isCollected: true);
             }
 
-            return !MemoryPressure.IsShort(use) && !Watches.HasWaiters;
+            return !MemoryPressure.IsShort(use) && Watches.AwaitedBytes == 0;
         }
         catch (OutOfMemoryException)
         {

@@ -51,10 +51,10 @@ internal sealed record MemoryPressure
     public static bool IsShort(MemoryUse use) => use.Spare < StartBytes;
 
     /// <summary>Whether no watch can start.</summary>
-    public static bool IsShortForWatches(MemoryUse use) => !HasSpareForWatches(1, use.Spare, use);
+    public static bool IsShortForWatches(MemoryUse use) => !HasSpareForWatches(WatchBytes, use.Spare, use);
 
-    /// <summary>Whether a number of watches can start, and still leave the starts of rooms a quarter as much as the reserve.</summary>
-    public static bool HasSpareForWatches(int count, long spare, MemoryUse use) => spare - (use.Reserve / 4) >= count * WatchBytes;
+    /// <summary>Whether watches and reads can take so many bytes, and still leave the starts of rooms a quarter as much as the reserve.</summary>
+    public static bool HasSpareForWatches(long bytes, long spare, MemoryUse use) => spare - (use.Reserve / 4) >= bytes;
 
     /// <summary>Whether no further room or watch may wait. When little is spare, the waiters of each kind may take a quarter of the reserve.</summary>
     public static bool HasTooManyWaiters(int count, long spare, MemoryUse use) => spare < use.Reserve && count * WaiterBytes >= use.Reserve / 4;
@@ -68,8 +68,8 @@ internal sealed record MemoryPressure
     /// <summary>Whether a watch is refused without waiting. Once a collection is allowed, it waits for that, because other watches may have ended.</summary>
     public bool RefusesWatches(long now) => StaysFull && now < NextCollection;
 
-    public bool ShouldCollect(MemoryUse use, long now, bool watchesWait = false) =>
-        (IsShort(use) || (watchesWait && IsShortForWatches(use))) && now >= NextCollection;
+    public bool ShouldCollect(MemoryUse use, long now, long awaitedBytes = 0) =>
+        (IsShort(use) || (awaitedBytes > 0 && !HasSpareForWatches(awaitedBytes, use.Spare, use))) && now >= NextCollection;
 
     public MemoryPressure AfterSample(MemoryUse use)
     {

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Features;
-using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Operations;
@@ -16,8 +15,8 @@ internal static class HistoryReports
     {
         if (log.Last == 0)
             return null;
-        var reader = new HistoryReader(features.Context, features.Segments, room);
-        var newest = await reader.ReadAsync<JsonElement>(before: null, MaxEntries, cancellation).ConfigureAwait(false);
+        var newest = await HistoryPages.ReadAsync<JsonElement>(features, room, user: null, before: null, MaxEntries, isUrgent: true, cancellation)
+            .ConfigureAwait(false);
         var texts = newest.ToDictionary(entry => entry.Number, entry => SetAsideCalls.StartOf(entry.Value.GetRawText()));
         var last = texts.Keys.Append(log.Last).Max();
         var count = (int)Math.Min(last - log.First + 1, MaxEntries);

@@ -40,18 +40,22 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         _actor.TrySetResult(system.ActorOf(system.Dispatchers.HasDispatcher(SleepingDispatcher.Name) ? props.WithDispatcher(SleepingDispatcher.Name) : props));
     }
 
-    /// <summary>Logs why a new watch is refused, and returns the exception for it. A client may see that, so it has no details.</summary>
+    /// <summary>Logs why a new watch or read is refused, and returns the exception for it. A client may see that, so it has no details.</summary>
     public RoomException Overloaded(RoomKey room, string problem)
     {
         context.MonitorOrNull?.Failed(context.Types.Find(room.Type)!, room.Id, "admit", problem);
-        return new RoomException(RoomError.Overloaded, "The server cannot take another watch now. Try again later.") { Code = ClientRefusal.OverloadedCode };
+        return new RoomException(RoomError.Overloaded, "The server cannot take another watch or read now. Try again later.")
+        {
+            Code = ClientRefusal.OverloadedCode,
+        };
     }
 
-    /// <summary>Waits until there is memory for the start of a watch, which stays set aside until the result is disposed of.</summary>
-    /// <exception cref="RoomException">The watch is refused.</exception>
-    public async ValueTask<IWatchAdmission?> AdmitAsync(RoomKey room, CancellationToken cancellation)
+    /// <summary>Waits until there is memory for a read or the start of a watch, which stays set aside until the result is disposed of.</summary>
+    /// <remarks>Every watch, every read of a history and every stream of a page reaches the memory guard through this method.</remarks>
+    /// <exception cref="RoomException">The watch or read is refused.</exception>
+    public async ValueTask<IWatchAdmission?> AdmitAsync(RoomKey room, CancellationToken cancellation, MemoryNeed need = default)
     {
-        if (guard?.Enter() is not { } admission)
+        if (guard?.Enter(need) is not { } admission)
             return null;
         try
         {

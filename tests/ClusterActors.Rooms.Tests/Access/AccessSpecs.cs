@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -173,7 +174,7 @@ public class AccessSpecs
             return reply;
         });
 
-        var page = new HistoryReader(rooms.Runtime.Context, rooms.Runtime.Features.Segments, Key, bob).ReadAsync<string>(before: null, limit: 10, CancellationToken.None);
+        var page = HistoryPages.ReadAsync<string>(rooms.Runtime.Features, Key, bob, before: null, limit: 10, isUrgent: false, CancellationToken.None);
 
         if (removed is null)
             Assert.Equal("secret", Assert.Single(await page).Value);

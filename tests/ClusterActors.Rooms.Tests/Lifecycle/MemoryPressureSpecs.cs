@@ -150,11 +150,12 @@ public sealed class MemoryPressureSpecs : IAsyncLifetime
 
         var view = await Assert.ThrowsAsync<RoomException>(async () => await _rooms.Room.WatchAsync<Tally>().FirstAsync());
         var history = await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.WatchHistoryAsync<long>().FirstAsync().AsTask().WaitAsync(Eventually.Limit));
-        var lookup = await Assert.ThrowsAsync<RoomException>(() => _rooms.Runtime.Features.Get(typeof(ScriptRoom), "a").ExistsForWatchAsync(default));
-        Assert.All([view, history, lookup], refusal => Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code)));
+        var read = await Assert.ThrowsAsync<RoomException>(() => _rooms.Room.ReadHistoryAsync<long>());
+        Assert.All([view, history, read], refusal => Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code)));
         Assert.Equal(["admit", "admit", "admit"], _rooms.Failures);
         Assert.Equal((1, 1), (await _rooms["new"].CallAsync(new Increment()), await _rooms.Room.CallAsync(new Increment())));
         Assert.Equal(1, (await old.NextAsync()).Count);
+        Assert.Equal("0", await _rooms.RunAsync(async (room, cancel) => $"{(await room.Other("b").ReadHistoryAsync<long>(cancellation: cancel)).Count}"));
 
         (_memory.GarbageMiB, _memory.OtherMiB) = (480, 0);
 
@@ -173,6 +174,27 @@ public sealed class MemoryPressureSpecs : IAsyncLifetime
 
         Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code));
         Assert.Equal(0, (await _rooms.Room.WatchAsync<Tally>("ann").FirstAsync()).Count);
+    }
+
+    [Theory]
+    [InlineData(464, 0, 40)]
+    [InlineData(0, 464, null)]
+    public async Task A_read_that_outgrows_the_spare_memory_is_whole_after_a_collection_or_refused(int garbageMiB, int otherMiB, int? entries)
+    {
+        for (var call = 0; call < 8; call++)
+            await HistoryEditSpecs.AppendTextsAsync(_rooms, count: 5, size: 20_000);
+
+        // Beside the room, this leaves one MiB for reads.
+        (_memory.GarbageMiB, _memory.OtherMiB) = (garbageMiB, otherMiB);
+        await SampledAsync();
+        var read = _rooms.Room.ReadHistoryAsync<string>().WaitAsync(Eventually.Limit);
+
+        if (entries is null)
+            Assert.Equal(RoomError.Overloaded, (await Assert.ThrowsAsync<RoomException>(() => read)).Error);
+        else
+            Assert.Equal(entries, (await read).Count);
+        Assert.NotEqual(0, _memory.Collections);
+        Assert.Equal([40, 39], (await _rooms.Room.ReadHistoryAsync<string>(limit: 2)).Select(entry => entry.Number));
     }
 
     [Fact]

@@ -87,6 +87,38 @@ public sealed class WatchGuardSpecs : IAsyncLifetime
         Assert.False(ResultOf(waiting));
     }
 
+    [Fact]
+    public void A_read_grows_only_into_spare_memory_and_an_urgent_one_overtakes_the_waiters()
+    {
+        Sample(usedMiB: 74);
+        var read = _guard.Enter();
+
+        Assert.Equal((true, false), (read.TryHold(2 << 20), read.TryHold(3 << 20)));
+        var waiting = _guard.Enter();
+        using (var urgent = _guard.Enter(new MemoryNeed(4 << 20, IsUrgent: true)))
+            Assert.Equal((null, true), (ResultOf(waiting), ResultOf(urgent)));
+        read.Dispose();
+        Assert.True(ResultOf(waiting));
+    }
+
+    [Fact]
+    public void A_read_keeps_its_memory_while_it_makes_progress()
+    {
+        Sample(usedMiB: 75);
+        var read = _guard.Enter(new MemoryNeed(1 << 20, IsUrgent: false));
+        var waiting = _guard.Enter();
+
+        _time.Advance(TimeSpan.FromSeconds(2));
+        Assert.True(read.TryHold(0));
+        _time.Advance(TimeSpan.FromSeconds(2));
+        Sample(usedMiB: 75);
+        Assert.Null(ResultOf(waiting));
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Sample(usedMiB: 75);
+        Assert.Equal((true, false), (ResultOf(waiting), read.TryHold(0)));
+    }
+
     private static bool? ResultOf(IWatchAdmission watch) => watch.IsGranted.IsCompleted ? watch.IsGranted.Result : null;
 
     private static int Count(List<IWatchAdmission> watches, bool? result) => watches.Count(watch => ResultOf(watch) == result);
