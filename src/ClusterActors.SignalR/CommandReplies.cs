@@ -19,9 +19,6 @@ internal static partial class CommandReplies
     /// <summary>The client repeats its command after this, until its timeout. It gives up sooner after an unexpected exception.</summary>
     public const string NoResult = "The room has given no result. (outcome-unknown)";
 
-    /// <summary>The same, for an attempt that has not run.</summary>
-    public const string NotRun = PrefixWithProof + NoResult;
-
     private const string Prefix = "An error occurred invoking the command. HubException: ";
     private const string Proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server.";
     private const string PrefixWithProof = $"{Proof} HubException: ";
@@ -53,6 +50,15 @@ internal static partial class CommandReplies
             AsRefusal(diverged, "A part of the command has taken effect, and the server cannot complete it.", "outcome-unknown"),
         _ => null,
     };
+
+    /// <summary>Whether a failure is one that passes, so that its command is repeated until the timeout.</summary>
+    public static bool IsWorthRepeating(RoomException? failure) =>
+        failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
+            or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
+
+    /// <summary>Takes the text of an application's <see cref="HubException"/> apart. It can end with a code in parentheses.</summary>
+    public static (string Reason, string? Code) Split(string text) =>
+        EndsWithCode().Match(text) is { Success: true } end ? (text[..end.Index], end.Value[2..^1]) : (text, null);
 
     private static RoomException AsRefusal(RoomException failure, string reason, string code) =>
         new(RoomError.Refused, reason) { Code = code, MayHaveHappened = failure.MayHaveHappened, Scope = failure.Scope };

@@ -15,6 +15,7 @@ namespace ClusterActors.SignalR;
 /// <item>The client appends <c>-user-TAG</c> to the page in the keys of that user's commands.</item>
 /// <item><see cref="RoomRefusals"/> refuses a command whose tag is not that of the connection, before the hub method can choose a room.</item>
 /// </list>
+/// The client of a <see cref="RoomHub"/> gets the tag from the hello instead.
 /// </remarks>
 internal static partial class CommandUsers
 {
@@ -34,12 +35,13 @@ internal static partial class CommandUsers
     /// <summary>Returns the tag of a user. All instances must agree on it, so it must never change.</summary>
     public static string TagOf(string? user) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(user ?? "")), 0, 8);
 
+    /// <summary>Checks the key of a command against its connection's user. The user that the client was told of saves a hash.</summary>
     /// <exception cref="RoomException">The key of a command names another user.</exception>
-    public static void Check(string key, string user)
+    public static void Check(string key, string user, TaggedUser? announced)
     {
         if (!TaggedKey().IsMatch(key))
             return;
-        var tag = RoomProtocol.AnnouncedUser is { } announced && announced.User == user ? announced.Tag : TagOf(user);
+        var tag = announced?.User == user ? announced.Tag : TagOf(user);
         if (!key.AsSpan(0, key.IndexOf(',', StringComparison.Ordinal)).EndsWith(tag))
             throw new RoomException(RoomError.Refused, "The login has changed since the command was given.") { Code = "user-changed" };
     }

@@ -1,3 +1,4 @@
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.RoomHubs;
@@ -27,6 +28,7 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
     {
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HubOptions>, HubFilters>());
         services.AddScoped<RewordedFailure>().AddSingleton(typeof(IPostConfigureOptions<>), typeof(Innermost<>));
+        OwnInvocations.AddTo(services);
     }
 
     public void Configure(HubOptions options)
@@ -36,7 +38,8 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         options.AddFilter(new ConnectFailures());
         if (hasRooms)
         {
-            options.AddFilter(new OrderedCalls());
+            options.AddFilter(new RoomHub.Version017());
+            options.AddFilter(new PageOutcomes());
             options.AddFilter(new RoomRefusals());
         }
 

@@ -52,11 +52,17 @@ internal abstract class ObservedStream
 
     private static readonly ConcurrentDictionary<Type, Func<ObservedStream, object?, object>?> Wrappers = new();
 
+    /// <summary>An item that follows those of an enumerable, also after a failure that <see cref="OnFailure"/> has handled.</summary>
+    protected virtual object? LastItem => null;
+
     /// <summary>Returns the function that wraps the result of a hub method, or null if that is no stream. It makes an empty stream of null.</summary>
     public static Func<ObservedStream, object?, object>? WrapperOf(MethodInfo method) => Wrappers.GetOrAdd(method.ReturnType, CreateWrapper);
 
     /// <summary>Returns whether SignalR treats a result or a parameter of this type as a stream.</summary>
     public static bool IsStream(Type type) => Wrappers.GetOrAdd(type, CreateWrapper) is not null;
+
+    /// <summary>Returns whether a hub method returns or receives a stream, so that its client decides how long it takes.</summary>
+    public static bool HasStream(MethodInfo method) => IsStream(method.ReturnType) || method.GetParameters().Any(each => IsStream(each.ParameterType));
 
     protected virtual void OnItem()
     {
@@ -98,7 +104,7 @@ internal abstract class ObservedStream
 
     private IAsyncEnumerable<T> WrapEnumerable<T>(object? result) => result switch
     {
-        null => AsyncEnumerable.Empty<T>(),
+        null => ReadAsync(AsyncEnumerable.Empty<T>()),
         IRoomStream watch => new WatchItems<T>(ReadAsync((IAsyncEnumerable<T>)result), watch),
         _ => ReadAsync((IAsyncEnumerable<T>)result),
     };
@@ -113,13 +119,13 @@ internal abstract class ObservedStream
                 try
                 {
                     if (!await items.MoveNextAsync())
-                        yield break;
+                        break;
                 }
                 catch (Exception failure)
                 {
                     if (!OnFailure(failure, cancellation.IsCancellationRequested))
                         throw;
-                    yield break;
+                    break;
                 }
 
                 OnItem();
@@ -130,5 +136,8 @@ internal abstract class ObservedStream
         {
             OnEnd(cancellation.IsCancellationRequested);
         }
+
+        if (!cancellation.IsCancellationRequested && LastItem is { } last)
+            yield return (T)last;
     }
 }

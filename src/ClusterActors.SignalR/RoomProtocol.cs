@@ -2,9 +2,11 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
 using ClusterActors.SignalR.Delivery;
+using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Protocol;
@@ -45,12 +47,16 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
     private StreamLimit? _streams;
     private string? _userStream;
     private CommandUsers.TaggedUser? _announced;
+    private OwnInvocations? _queue;
 
     /// <summary>Whether this protocol has parsed the invocation that the calling code handles, also from inside a protocol of the application.</summary>
     public static bool IsInUse => Reader.Value is not null;
 
     /// <summary>The user whose tag the client of that invocation has received, if it has asked for one.</summary>
     public static CommandUsers.TaggedUser? AnnouncedUser => Reader.Value?._announced;
+
+    /// <summary>The queue in which the invocation that the connection has parsed last must wait, if there is one.</summary>
+    public static OwnInvocations? QueueOfInvocation => Reader.Value?._queue;
 
     /// <summary>The connection, once SignalR knows its user.</summary>
     public HubCallerContext? Context { get; set; }
@@ -84,7 +90,7 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
         if (!IsInUse)
             Reader.Value = this;
         if (message is not null)
-            RoomRefusals.OnParsed(message);
+            OnParsed(message);
         if (Context is { } connection)
             UnnamedUser.Enter(connection);
         if (message is StreamInvocationMessage { InvocationId: { } id })
@@ -104,6 +110,18 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
     {
         var (protocol, converted) = Convert(message);
         return protocol.GetMessageBytes(converted);
+    }
+
+    private void OnParsed(HubMessage message)
+    {
+        var invocation = message as InvocationMessage;
+        var page = invocation is { StreamIds: null or [] } ? Context?.Features.Get<PageConnection>() : null;
+        var hasOutcome = page?.HasOutcome(invocation!.Target) ?? false;
+        _queue = hasOutcome ? null : page?.Own;
+        if (hasOutcome)
+            CommandScope.Leave();
+        else
+            RoomRefusals.OnParsed(message);
     }
 
     private (IHubProtocol Protocol, HubMessage Message) Convert(HubMessage message)

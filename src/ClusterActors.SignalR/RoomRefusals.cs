@@ -1,3 +1,4 @@
+using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
 using ClusterActors.Rooms.Requests;
@@ -15,7 +16,8 @@ namespace ClusterActors.SignalR;
 /// </remarks>
 internal sealed class RoomRefusals : IHubFilter
 {
-    private sealed record Refusal(string Text);
+    /// <summary>A result that stands for an error.</summary>
+    public sealed record Refusal(string Text);
 
     /// <summary>Returns the message to write instead of the completion of a refused call or stream; otherwise null.</summary>
     public static CompletionMessage? ErrorFor(HubMessage message) => message switch
@@ -38,12 +40,6 @@ internal sealed class RoomRefusals : IHubFilter
         _ => null,
     };
 
-    /// <summary>Returns the result that makes a client repeat a command, which has not run.</summary>
-    public static object NotRun() => RoomProtocol.IsInUse ? new Refusal(CommandReplies.NotRun) : throw new HubException(CommandReplies.NoResult);
-
-    /// <summary>Whether a result of this filter stands for an error.</summary>
-    public static bool IsRefusal(object? result) => result is Refusal;
-
     /// <summary>Begins to count the calls of a command when it is parsed, because policies and the hub's constructor run before any filter.</summary>
     public static void OnParsed(HubMessage message)
     {
@@ -54,7 +50,8 @@ internal sealed class RoomRefusals : IHubFilter
     }
 
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
-        ObservedStream.WrapperOf(invocationContext.HubMethod) is { } wrap ? StreamAsync(wrap, invocationContext, next)
+        invocationContext.Hub is RoomHub { HasOutcomes: true } ? next(invocationContext)
+        : ObservedStream.WrapperOf(invocationContext.HubMethod) is { } wrap ? StreamAsync(wrap, invocationContext, next)
         : CommandKeyOf(invocationContext.HubMethodArguments) is { } key ? CommandAsync(key, invocationContext, next)
         : CallAsync(invocationContext, next);
 
@@ -75,7 +72,7 @@ internal sealed class RoomRefusals : IHubFilter
         var calls = CommandScope.Current ?? CommandScope.Enter();
         try
         {
-            CommandUsers.Check(key, CommandUsers.UserOf(call.Context));
+            CommandUsers.Check(key, CommandUsers.UserOf(call.Context), RoomProtocol.AnnouncedUser);
             return await next(call).ConfigureAwait(false);
         }
         catch (Exception failure) when ((ClientRefusal.Of(failure) ?? CommandReplies.FinalRefusalOf(failure)) is { } refusal)
@@ -84,7 +81,7 @@ internal sealed class RoomRefusals : IHubFilter
                 ? new Refusal(CommandReplies.Refusal(refusal.Message, refusal.Code, calls.ProvesNoEffect(refusal)))
                 : throw CommandReplies.WithoutProof(ClientRefusal.TextOf(refusal), failure);
         }
-        catch (Exception failure) when (IsWorthRepeating(RewordedFailure.CauseOf(call, failure)))
+        catch (Exception failure) when (CommandReplies.IsWorthRepeating(RewordedFailure.CauseOf(call, failure)))
         {
             calls.HasFailedWithoutEffect = failure is RoomException cause && calls.ProvesNoEffect(cause);
             throw new HubException(CommandReplies.NoResult, failure);
@@ -145,8 +142,4 @@ internal sealed class RoomRefusals : IHubFilter
 
         return null;
     }
-
-    private static bool IsWorthRepeating(RoomException? failure) =>
-        failure is { Error: RoomError.Timeout or RoomError.Overloaded or RoomError.Unavailable }
-            or { Error: RoomError.Failed, ExceptionType: "ClusterActors.Rooms.RoomException", MayHaveHappened: true };
 }

@@ -45,6 +45,9 @@ public sealed class RoomException(RoomError error, string message) : Exception(m
     /// <summary>Whether the refusal stands for an argument that was rejected before anything was sent.</summary>
     internal bool IsInvalidInput { get; init; }
 
+    /// <summary>For the code <c>trimmed</c>, the number of the oldest entry that the history has.</summary>
+    internal long? FirstEntry { get; init; }
+
     /// <summary>Identifies the calls that the failed one was counted among; <see langword="null"/> if no call has begun.</summary>
     internal object? Scope { get; init; }
 

@@ -1,43 +1,52 @@
 using System.Reflection;
+using System.Text.Json;
 using ClusterActors.RoomHubs;
 using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
-/// <summary>Shows the application's filters one method for a call, one for a view and one for a history, whichever variant a client has invoked.</summary>
-/// <remarks>
-/// A client could otherwise avoid a filter that guards one variant by invoking another. After the last filter, SignalR looks up the method of a
-/// replaced context by its C# name. <see cref="RoomHub"/> has a method under each of those names, which continues with the variant.
-/// </remarks>
+/// <summary>Shows the application's filters a read of older entries as a follow from the start, so that a filter for a history guards both.</summary>
 internal sealed class FilteredMethods : IHubFilter
 {
-    private static readonly MethodInfo Call = MethodOf("ClusterActors.Call");
-    private static readonly MethodInfo Watch = MethodOf("ClusterActors.Watch");
-    private static readonly MethodInfo Follow = MethodOf("ClusterActors.Follow");
-
-    public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
-        next(invocationContext.HubMethod.DeclaringType == typeof(RoomHub) ? ForFilters(invocationContext) : invocationContext);
-
-    private static HubInvocationContext ForFilters(HubInvocationContext call) => (call.HubMethodName, call.HubMethodArguments) switch
+    /// <summary>Calls the method that has passed all filters. For a replaced context, SignalR would look its C# name up among those on the wire.</summary>
+    public sealed class Innermost : IHubFilter
     {
-        (nameof(RoomHub.CallRoomAsync), [var services, var type, var id, var name, var input, var key, _, ..]) =>
-            Replace(call, Call, [services, type, id, name, input, key]),
-        (nameof(RoomHub.WatchRoomAsync), [var services, var type, var id, _, var cancellation]) => Replace(call, Watch, [services, type, id, cancellation]),
+        public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next) =>
+            invocationContext.HubMethod.DeclaringType != typeof(RoomHub) ? next(invocationContext)
+            : invocationContext.HubMethodName == nameof(RoomHub.CallRoomAsync) ? CallAsync((RoomHub)invocationContext.Hub, invocationContext.HubMethodArguments)
+            : OpenAsync((RoomHub)invocationContext.Hub, invocationContext.HubMethodName, invocationContext.HubMethodArguments);
 
-        // Older entries can be any part of the history, so filters see a follow from its start.
-        (nameof(RoomHub.ReadOlderEntriesOfRoomAsync), [var services, var type, var id, _, _, var cancellation]) =>
-            Replace(call, Follow, [services, type, id, 0L, cancellation]),
-        (nameof(RoomHub.ContinueCallOfRoomAsync) or nameof(RoomHub.ContinueWatchOfRoomAsync) or nameof(RoomHub.ContinueFollowOfRoomAsync), _) =>
-            throw RoomHub.NotOffered("this method to clients"),
-        _ => call,
-    };
+        private static ValueTask<object?> CallAsync(RoomHub hub, IReadOnlyList<object?> arguments)
+        {
+            var (services, type, id) = AddressIn(arguments);
+            return new(hub.CallRoomAsync(services, type, id, (string?)arguments[3], (JsonElement)arguments[4]!, (string)arguments[5]!));
+        }
 
-    private static HubInvocationContext Replace(HubInvocationContext call, MethodInfo method, object?[] arguments)
-    {
-        ((RoomHub)call.Hub).VariantArguments = call.HubMethodArguments;
-        return new(call.Context, call.ServiceProvider, call.Hub, method, arguments);
+        private static (IServiceProvider Services, string? Type, string? Id) AddressIn(IReadOnlyList<object?> arguments) =>
+            ((IServiceProvider)arguments[0]!, (string?)arguments[1], (string?)arguments[2]);
+
+        private static async ValueTask<object?> OpenAsync(RoomHub hub, string method, IReadOnlyList<object?> arguments)
+        {
+            var (services, type, id) = AddressIn(arguments);
+            var cancellation = (CancellationToken)arguments[^1]!;
+            if (method == nameof(RoomHub.WatchPresenceInRoomAsync))
+                return await hub.WatchPresenceInRoomAsync(services, type, id, cancellation).ConfigureAwait(false);
+            var opening = method == nameof(RoomHub.WatchRoomAsync) ? hub.WatchRoomAsync(services, type, id, cancellation)
+                : hub.OlderRange is not var (before, limit) ? hub.FollowRoomAsync(services, type, id, (long)arguments[3]!, cancellation)
+                : arguments[3] is 0L ? hub.ReadOlderEntriesOfRoomAsync(services, type, id, before, limit, cancellation)
+                : throw RoomHub.Refusal("You can read only a part of this history, and not its older entries.", "forbidden");
+            return await opening.ConfigureAwait(false);
+        }
     }
 
-    private static MethodInfo MethodOf(string nameOnWire) =>
-        typeof(RoomHub).GetMethods().Single(method => method.GetCustomAttribute<HubMethodNameAttribute>()?.Name == nameOnWire);
+    private static readonly MethodInfo Follow = typeof(RoomHub).GetMethod(nameof(RoomHub.FollowRoomAsync))!;
+
+    public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
+    {
+        if (invocationContext.HubMethod.DeclaringType != typeof(RoomHub) || invocationContext.HubMethodName != nameof(RoomHub.ReadOlderEntriesOfRoomAsync))
+            return next(invocationContext);
+        var (hub, arguments) = ((RoomHub)invocationContext.Hub, invocationContext.HubMethodArguments);
+        hub.OlderRange = ((long?)arguments[3], (int)arguments[4]!);
+        return next(new(invocationContext.Context, invocationContext.ServiceProvider, hub, Follow, [.. arguments.Take(3), 0L, arguments[^1]]));
+    }
 }

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
-using System.Threading.Channels;
 using ClusterActors.Protocol;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Calls;
@@ -19,56 +18,51 @@ namespace ClusterActors.RoomHubs;
 
 /// <summary>The hub of <see cref="RoomHubEndpoints.MapRoomHub"/>. Derive from it to add methods of your own to the same connection.</summary>
 /// <remarks>
-/// It accepts only the JSON protocol. A page's calls to one room run in order. Its calls to different rooms, and your own methods, run concurrently.
+/// It accepts only the JSON protocol. A page's calls to one room run in order, and those to different rooms concurrently. Your own methods run one
+/// at a time beside them, unless you raise <see cref="HubOptions.MaximumParallelInvocationsPerClient"/>.
 /// Hub filters see each call as <c>CallRoomAsync</c> with six arguments, each watch as <c>WatchRoomAsync</c> with four, each read of a history as
 /// <c>FollowRoomAsync</c>, and presence as <c>WatchPresenceInRoomAsync</c>. The first three arguments are always the services, the type and the id.
 /// </remarks>
-public class RoomHub : Hub
+public partial class RoomHub : Hub
 {
-    /// <summary>The client's arguments, if <see cref="FilteredMethods"/> has shown another method to the filters.</summary>
-    internal IReadOnlyList<object?>? VariantArguments { get; set; }
+    /// <summary>SignalR's span of the current invocation, if it is traced.</summary>
+    internal static Activity? CurrentSpan => Activity.Current is { Source.Name: "Microsoft.AspNetCore.SignalR.Server" } span ? span : null;
+
+    /// <summary>Whether the client gets the outcome of this invocation as data. A hub serves one invocation.</summary>
+    internal bool HasOutcomes { get; set; }
+
+    /// <summary>Whether the client gets the room's version with the reply or with each view.</summary>
+    internal bool HasVersions { get; set; }
+
+    /// <summary>The client's arguments, if <see cref="FilteredMethods"/> has shown a read of older entries as a follow.</summary>
+    internal (long? Before, int Limit)? OlderRange { get; set; }
+
+    /// <summary>The place that was reserved for the invocation when it arrived.</summary>
+    internal OwnInvocations.Place? Place { get; set; }
+
+    internal PageConnection Page => Context.Features.GetRequiredFeature<PageConnection>();
 
     private RoomOffers Offers => Context.Features.Get<RoomOffers>()!;
 
-    /// <summary>Serves the function <c>call</c> of a page. Its reply has the room's version.</summary>
-    /// <remarks>
-    /// SignalR runs one invocation of a connection at a time, except those that upload a stream. So the page passes one without items, and a filter
-    /// keeps the order for each room. That filter reads <c>follows</c>, which tells whether the page has an earlier call without a reply.
-    /// </remarks>
+    /// <summary>Returns the user's tag and the hub's limits. From then on, the connection gets its outcomes as data. Hub filters do not see it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName("ClusterActors.CallInOrder")]
-    public Task<object?> CallRoomAsync(
-        [FromServices] IServiceProvider services,
-        string? type,
-        string? id,
-        string? name,
-        JsonElement input,
-        string key,
-        bool follows,
-        ChannelReader<bool> upload) => CallRoomAsync(services, type, id, name, input, key, follows);
+    [HubMethodName(PageWire.Hello)]
+    public JsonElement GreetClientOfRooms() => PageWire.HelloOf((Page.User = new(CommandUsers.UserOf(Context))).Tag, Page.Options.MaxCallBytes);
 
-    /// <summary>Serves the same call without an upload, which costs less. A page has at most one of these in flight.</summary>
+    /// <summary>Serves the function <c>call</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName("ClusterActors.CallAlone")]
-    public Task<object?> CallRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key, bool follows)
-    {
-        CommandScope.Current?.WantsVersion = true;
-        return CallRoomAsync(services, type, id, name, input, key);
-    }
-
-    /// <summary>Serves a call of the .NET client, or of a page of version 0.16. SignalR runs these one at a time.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName("ClusterActors.Call")]
+    [HubMethodName(PageWire.Call)]
     public async Task<object?> CallRoomAsync([FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key)
     {
         var offered = RoomOf(type);
         var call = offered.Calls.GetValueOrDefault(name ?? "") ?? throw NotOffered($"the call {Wording.Quote(name ?? "")} of the room {type}");
+        if (HasVersions)
+            CommandScope.Current?.WantsVersion = true;
         try
         {
             var (room, caller) = await AdmitAsync(services, offered, id, call).ConfigureAwait(false);
             room = await offered.ForCallAsync(room, Context.ConnectionAborted).ConfigureAwait(false);
-            return await call.Run(room, input, caller, key).ConfigureAwait(false);
+            return await call.Run(room, input, caller, key, Context.ConnectionAborted).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not (RoomException or HubException or OperationCanceledException) && ClientRefusal.Of(failure) is null)
         {
@@ -77,48 +71,37 @@ public class RoomHub : Hub
         }
     }
 
-    /// <summary>Serves a watch of the .NET client, or of a page of version 0.16.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName("ClusterActors.Watch")]
-    public Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
-        WatchRoomAsync(services, type, id, withVersions: false, cancellation);
-
     /// <summary>Serves the function <c>watch</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName("ClusterActors.WatchVersions")]
-    public async Task<IAsyncEnumerable<RoomChange>> WatchRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, bool withVersions, CancellationToken cancellation)
+    [HubMethodName("ClusterActors.Watch")]
+    public async Task<IAsyncEnumerable<object>> WatchRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation)
     {
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
         var changes = room.WatchChangesAsync(view.Viewer, cancellation);
-        if (withVersions && changes is RoomStream<RoomChange> { WithVersions: { } versioned })
-            changes = versioned(Context.Features.GetRequiredFeature<VersionedWatches>());
-        changes = ExactNumbers.Checked(changes);
-        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
-        return new OfferPolicy(view, Context, room.Id).Guard(changes, services);
+        if (HasVersions && changes is RoomStream<RoomChange> { WithVersions: { } versioned })
+            changes = versioned(Page.Watches);
+        return await offered.StartStreamAsync(view, room, ExactNumbers.Checked(changes), Context, services).ConfigureAwait(false);
     }
 
     /// <summary>Serves the function <c>follow</c> of a page.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Follow")]
-    public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> FollowRoomAsync(
+    public async Task<IAsyncEnumerable<object>> FollowRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation)
     {
         var offered = RoomOf(type);
         var history = offered.History ?? throw NotOffered($"the history of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, history).ConfigureAwait(false);
-        var changes = history.Open(room, after, cancellation);
-        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
-        return new OfferPolicy(history, Context, room.Id).Guard(changes, services);
+        return await offered.StartStreamAsync(history, room, history.Open(room, after, cancellation), Context, services).ConfigureAwait(false);
     }
 
-    /// <summary>Serves the function <c>older</c> of a page. It is a stream, so that it does not hold up the page's calls.</summary>
+    /// <summary>Serves the function <c>older</c> of a page. It is a stream, so that a long reply needs little memory.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     [HubMethodName("ClusterActors.Older")]
-    public async Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ReadOlderEntriesOfRoomAsync(
+    public async Task<IAsyncEnumerable<object>> ReadOlderEntriesOfRoomAsync(
         [FromServices] IServiceProvider services, string? type, string? id, long? before, int limit, CancellationToken cancellation)
     {
         var offered = RoomOf(type);
@@ -126,8 +109,7 @@ public class RoomHub : Hub
         var (room, _) = await AdmitAsync(services, offered, id, older).ConfigureAwait(false);
         InvalidInput.CheckRange(before ?? 0, min: 0, name: nameof(before));
         InvalidInput.CheckRange(limit, min: 1, HistoryReader.MaxLimit);
-        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
-        return new OfferPolicy(older, Context, room.Id).Guard(older.Read(room, before, limit, cancellation), services);
+        return await offered.StartStreamAsync(older, room, older.Read(room, before, limit, cancellation), Context, services).ConfigureAwait(false);
     }
 
     /// <summary>Serves the function <c>presence</c> of a page.</summary>
@@ -139,35 +121,9 @@ public class RoomHub : Hub
         var offered = RoomOf(type);
         var presence = offered.Presence ?? throw NotOffered($"the presence of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, presence).ConfigureAwait(false);
-        await offered.RequireAsync(room, RoomAccess.Read, Context.ConnectionAborted).ConfigureAwait(false);
-        var changes = Context.Features.Get<PagePresence>()!.WatchAsync(offered, room, services, cancellation);
-        return new OfferPolicy(presence, Context, room.Id).Guard(changes, services);
+        var changes = new PagePresence(Context).WatchAsync(offered, room, services, cancellation);
+        return await offered.StartStreamAsync(presence, room, changes, Context, services).ConfigureAwait(false);
     }
-
-    /// <summary>Continues a call after the hub's filters. Clients cannot invoke it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName(nameof(CallRoomAsync))]
-    public Task<object?> ContinueCallOfRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, string key) =>
-        VariantArguments is [_, _, _, _, _, _, bool follows, ..]
-            ? CallRoomAsync(services, type, id, name, input, key, follows)
-            : CallRoomAsync(services, type, id, name, input, key);
-
-    /// <summary>Continues a watch after the hub's filters. Clients cannot invoke it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName(nameof(WatchRoomAsync))]
-    public Task<IAsyncEnumerable<RoomChange>> ContinueWatchOfRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, CancellationToken cancellation) =>
-        WatchRoomAsync(services, type, id, withVersions: VariantArguments is [.., true, _], cancellation);
-
-    /// <summary>Continues a read of a history after the hub's filters. Clients cannot invoke it.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    [HubMethodName(nameof(FollowRoomAsync))]
-    public Task<IAsyncEnumerable<HistoryChange<JsonElement>>> ContinueFollowOfRoomAsync(
-        [FromServices] IServiceProvider services, string? type, string? id, long after, CancellationToken cancellation) =>
-        VariantArguments is not [.., var before, int limit, _] ? FollowRoomAsync(services, type, id, after, cancellation)
-        : after == 0 ? ReadOlderEntriesOfRoomAsync(services, type, id, (long?)before, limit, cancellation)
-        : throw Refusal("A hub filter allows only a part of this history, so you cannot read its older entries.", "forbidden");
 
     internal static RoomException NotOffered(string subject) => Refusal($"The server does not offer {subject}.", "not-offered");
 
@@ -178,12 +134,9 @@ public class RoomHub : Hub
     {
         var endpoint = Context.GetHttpContext()?.GetEndpoint();
         Context.Features.Set(endpoint);
-        Context.Features.Set(new OrderedCalls.Lanes());
-        Context.Features.Set(new VersionedWatches());
         Context.Features.Set(endpoint?.Metadata.GetMetadata<RoomOffers>()
             ?? throw new InvalidOperationException($"The hub {GetType().Name} has no offers. Map it with app.MapRoomHub<{GetType().Name}>."));
-        if (Offers.Rooms.Values.Any(room => room.Presence is not null))
-            Context.Features.Set(new PagePresence(Context));
+        Context.Features.Set(new PageConnection(endpoint.Metadata.GetRequiredMetadata<RoomHubOptions>()));
         if (protocol is not (null or "json"))
             throw new HubException($"This hub supports only the JSON protocol, and the client uses {protocol}. Remove withHubProtocol from the client.");
     }
@@ -207,7 +160,7 @@ public class RoomHub : Hub
     /// <summary>Returns the room if the user may use the offer on it. It starts no room, and leaves <see cref="RoomExistence"/> to the caller.</summary>
     private async ValueTask<(IRoomRef Room, PageCaller Caller)> AdmitAsync(IServiceProvider services, OfferedRoom offered, string? id, Offer offer)
     {
-        if (Activity.Current is { Source.Name: "Microsoft.AspNetCore.SignalR.Server" } span)
+        if (CurrentSpan is { } span)
             span.SetTag("rpc.method", offer.Name).DisplayName = $"{GetType().FullName}/{offer.Name}";
 
         if (Context.UserIdentifier is null && Context.Features.Get<UnnamedUser>() is { } unnamed)

@@ -54,6 +54,7 @@ public static class RoomHubEndpoints
         offers.CheckComplete();
         if (typesFile is not null)
             TypesFile.Update(typesFile, offers, services);
+        var hubOptions = RoomHubOptions.ApplyTo<THub>(services);
         var hub = endpoints.MapHub<THub>(pattern, options =>
         {
             options.CloseOnAuthenticationExpiration = true;
@@ -66,6 +67,6 @@ public static class RoomHubEndpoints
             }
         });
         hub.Finally(endpoint => HubPolicies.Apply(endpoint, offers, services));
-        return hub.WithMetadata(offers);
+        return hub.WithMetadata(offers, hubOptions);
     }
 }

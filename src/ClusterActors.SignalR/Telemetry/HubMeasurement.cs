@@ -142,14 +142,10 @@ internal sealed class HubMeasurement : IHubFilter
     {
         var name = method.GetCustomAttribute<HubMethodNameAttribute>()?.Name ?? method.Name;
         var isHosted = !services.GetRequiredService<HubMap>().Endpoints.Any(endpoint => endpoint.HubType == hub);
-        var wrap = ObservedStream.WrapperOf(method);
-        var isOffer = method.DeclaringType == typeof(RoomHub);
-
-        // The upload of an offered call has no items.
-        var isStream = wrap is not null || (!isOffer && method.GetParameters().Any(parameter => ObservedStream.IsStream(parameter.ParameterType)));
-        return new Method(MetricsOf(services).MethodOf(TypeNames.Of(hub), name, isHosted), wrap, isStream)
+        var meter = MetricsOf(services).MethodOf(TypeNames.Of(hub), name, isHosted);
+        return new Method(meter, ObservedStream.WrapperOf(method), ObservedStream.HasStream(method))
         {
-            Offers = isOffer ? new(StringComparer.Ordinal) : null,
+            Offers = method.DeclaringType == typeof(RoomHub) ? new(StringComparer.Ordinal) : null,
         };
     }
 }

@@ -51,8 +51,7 @@ public sealed class HubFilterSpecs(HubFilterSpecs.Site site) : IClassFixture<Hub
     [Theory]
     [InlineData("ClusterActors.Call", "It is a secret.")]
     [InlineData("ClusterActors.CallInOrder", "It is a secret.")]
-    [InlineData("ClusterActors.CallAlone", "It is a secret.")]
-    [InlineData("CallRoomAsync", "(not-offered")]
+    [InlineData("CallRoomAsync", "Method does not exist.")]
     public async Task No_method_for_a_call_avoids_the_filter(string method, string error)
     {
         await using var page = await site.ConnectAsync("ann");
@@ -66,8 +65,7 @@ public sealed class HubFilterSpecs(HubFilterSpecs.Site site) : IClassFixture<Hub
     [InlineData("It is a secret.", "ClusterActors.Follow", "secret", 0)]
     [InlineData("It is a secret.", "ClusterActors.Older", "secret", 5, 5)]
     [InlineData("(forbidden)", "ClusterActors.Older", "late", 5, 5)]
-    [InlineData("(not-offered)", "WatchRoomAsync", "secret")]
-    [InlineData("(not-offered)", "FollowRoomAsync", "open", 0)]
+    [InlineData("Method does not exist.", "WatchRoomAsync", "secret")]
     public async Task No_method_for_a_stream_avoids_the_filter(string error, string method, params object[] arguments)
     {
         await using var page = await site.ConnectAsync("ann");
@@ -76,14 +74,30 @@ public sealed class HubFilterSpecs(HubFilterSpecs.Site site) : IClassFixture<Hub
     }
 
     [Fact]
+    public async Task A_page_gets_the_refusal_of_a_filter_as_data()
+    {
+        await using var page = await PageWireSpecs.GreetAsync(site);
+
+        JsonElement[] errors =
+        [
+            await WriteAsync(page, "ClusterActors.Call", "secret"),
+            (await FirstAsync(page, "ClusterActors.Watch", "secret")).GetProperty("error"),
+            (await FirstAsync(page, "ClusterActors.Follow", "secret", 0)).GetProperty("error"),
+            (await FirstAsync(page, "ClusterActors.Older", "secret", 5, 5)).GetProperty("error"),
+        ];
+
+        Assert.All(errors, error => Assert.Equal("refused It is a secret.", $"{error.GetProperty("kind")} {error.GetProperty("message")}"));
+    }
+
+    [Fact]
     public async Task The_room_that_a_filter_chooses_applies_to_each_method()
     {
-        await using var page = await site.ConnectAsync("ann");
+        await using var page = await PageWireSpecs.GreetAsync(site);
 
-        var reply = await WriteAsync(page, "ClusterActors.CallInOrder", "alias");
+        var reply = await WriteAsync(page, "ClusterActors.Call", "alias");
 
-        Assert.Equal("hello", (await RoomHubSite.ViewAsync(page, "note", "target")).GetString());
-        var view = await FirstAsync(page, "ClusterActors.WatchVersions", "alias", true);
+        Assert.Equal("hello", (await FirstAsync(page, "ClusterActors.Watch", "target")).GetProperty("patch")[0].GetProperty("value").GetString());
+        var view = await FirstAsync(page, "ClusterActors.Watch", "alias");
         Assert.Equal(reply.GetProperty("epoch").ToString(), view.GetProperty("epoch").ToString());
         Assert.Equal("hello", (await FirstAsync(page, "ClusterActors.Older", "alias", 5, 5)).GetProperty("value").GetString());
     }
@@ -93,8 +107,6 @@ public sealed class HubFilterSpecs(HubFilterSpecs.Site site) : IClassFixture<Hub
         object?[] arguments = ["note", id, "Write", new { text = "hello" }, $"command({Guid.NewGuid():N},1,1)"];
         if (method == "ClusterActors.CallInOrder")
             arguments = [.. arguments, false, Channel.CreateBounded<bool>(1).Reader];
-        else if (method == "ClusterActors.CallAlone")
-            arguments = [.. arguments, false];
         return page.InvokeCoreAsync<JsonElement>(method, arguments).WaitAsync(Eventually.Limit);
     }
 

@@ -61,8 +61,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
         await using var guest = await office.EnterAsync("/guests?");
 
         await CallAsync(guest, "note", "guests", "Write", Hello);
-        await guest.InvokeAsync("ClusterActors.CallAlone", "note", "guests", "Write", JsonElement.Parse(Hello), "key", false);
-        var view = await guest.StreamAsync<JsonElement>("ClusterActors.WatchVersions", "note", "guests", true).FirstAsync();
+        await guest.InvokeAsync("ClusterActors.Hello");
+        var view = await guest.StreamAsync<JsonElement>("ClusterActors.Watch", "note", "guests").FirstAsync();
         var entry = await guest.StreamAsync<JsonElement>("ClusterActors.Follow", "note", "guests", 0).FirstAsync();
 
         Assert.All([view, entry], item => Assert.Contains("hello", item.GetRawText(), StringComparison.Ordinal));

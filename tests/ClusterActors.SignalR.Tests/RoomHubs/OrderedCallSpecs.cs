@@ -4,6 +4,7 @@ using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.SignalR.RoomHubs;
 using ClusterActors.TestSupport;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,15 +23,21 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
 
         public string Handle(Rename call)
         {
-            Save(call.Title == "rude" ? throw Refuse("Be polite.", "rude") : call.Title == "front" ? call.Title + State : State + call.Title);
+            Save(call.Title switch
+            {
+                "rude" => throw Refuse("Be polite.", "rude"),
+                "bug" => throw new InvalidOperationException("A secret."),
+                "front" => call.Title + State,
+                _ => State + call.Title,
+            });
             return State;
         }
 
         protected override string Initial() => "";
     }
 
-    /// <summary>Lets a spec hold up the calls to a room, or fail one of them. It is written like a filter for version 0.16.</summary>
-    public sealed class Gates : IHubFilter
+    /// <summary>Lets a spec hold up the next call to a room in a filter or in its authorization, or fail it.</summary>
+    public sealed class Gates : IHubFilter, IAuthorizationHandler
     {
         public ConcurrentDictionary<string, Task> Next { get; } = new();
 
@@ -40,25 +47,50 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
                 await gate;
             return await next(invocationContext);
         }
+
+        public Task HandleAsync(AuthorizationHandlerContext context) =>
+            context.Resource is HubInvocationContext { HubMethodArguments: [_, string id, ..] } && Next.TryRemove($"authorize {id}", out var gate)
+                ? gate
+                : Task.CompletedTask;
     }
 
     public sealed class Site() : RoomHubSite(
-        builder => builder.Services.AddSingleton<Gates>().AddRoom<PosterRoom>().AddSignalR(hubs => hubs.AddFilter<Gates>()),
+        builder =>
+        {
+            builder.Services.AddSingleton<Gates>().AddSingleton<IAuthorizationHandler>(services => services.GetRequiredService<Gates>());
+            builder.Services.AddAuthorizationBuilder().AddFallbackPolicy("signed in", policy => policy.RequireAuthenticatedUser());
+            builder.Services.AddRoom<PosterRoom>().AddSignalR(hubs => hubs.AddFilter<Gates>());
+        },
         app =>
         {
             app.MapRoomHub("/rooms", offer => offer.Room<PosterRoom>(RoomIds.Any).Call<Rename>().View());
             app.MapRoomHub<Bank.GuestHub>("/own", offer => offer.Room<PosterRoom>(RoomIds.Any).Call<Rename>());
-        });
+        })
+    {
+        public TaskCompletionSource Hold(string name)
+        {
+            var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            App.Services.GetRequiredService<Gates>().Next[name] = gate.Task;
+            return gate;
+        }
+
+        public Task WhenHeldAsync(string name) =>
+            Eventually.HoldsAsync(() => !App.Services.GetRequiredService<Gates>().Next.ContainsKey(name), "the call is held up");
+    }
+
+    private const string NotRun = "unavailable unavailable False";
 
     private readonly string _id = Guid.NewGuid().ToString("N");
 
-    [Fact]
-    public async Task A_slow_room_delays_its_own_later_calls_and_no_other_room()
+    [Theory]
+    [InlineData("/rooms")]
+    [InlineData("/own")]
+    public async Task A_slow_room_delays_its_own_later_calls_and_no_other_room(string path)
     {
-        await using var page = await site.ConnectAsync("ann");
-        var gate = HoldNext();
+        await using var page = await PageWireSpecs.GreetAsync(site, path);
+        var gate = site.Hold(_id);
         var first = await SendAsync(page, 1, "a");
-        var second = await SendAsync(page, 2, "b", follows: true);
+        var second = await SendAsync(page, 2, "b");
 
         var elsewhere = await await SendAsync(page, 1, "x", id: $"{_id}-other");
         gate.SetResult();
@@ -69,69 +101,84 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
     [Fact]
     public async Task The_calls_behind_one_without_an_outcome_do_not_run_until_it_is_repeated()
     {
-        await using var page = await site.ConnectAsync("ann");
-        var gate = HoldNext();
-        Task[] attempts = [await SendAsync(page, 1, "a"), await SendAsync(page, 2, "b", follows: true), await SendAsync(page, 3, "c", follows: true)];
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        var gate = site.Hold(_id);
+        Task<JsonElement>[] attempts = [await SendAsync(page, 1, "a"), await SendAsync(page, 2, "b"), await SendAsync(page, 3, "c")];
 
-        gate.SetException(new RoomException(RoomError.Timeout, "The room is lost."));
+        gate.SetException(new RoomException(RoomError.Timeout, "The room is lost.") { MayHaveHappened = true });
 
-        await Assert.ThrowsAsync<HubException>(() => attempts[0]);
-        foreach (var attempt in attempts[1..])
-            Assert.Equal(CommandReplies.NotRun, (await Assert.ThrowsAsync<HubException>(() => attempt)).Message);
+        Assert.Equal(["unavailable unavailable True", NotRun, NotRun], (await Task.WhenAll(attempts)).Select(PageWireSpecs.FactsOf));
         _ = await SendAsync(page, 1, "a");
-        Assert.Equal("ab", ValueOf(await await SendAsync(page, 2, "b", follows: true)));
-    }
-
-    [Theory]
-    [InlineData("/rooms", true)]
-    [InlineData("/own", false)]
-    public async Task Only_a_hub_without_methods_of_its_own_lets_a_call_go_without_an_upload(string path, bool mayGoAlone)
-    {
-        await using var page = await site.ConnectAsync("ann", path);
-
-        var reply = await await SendAsync(page, 1, "a");
-
-        Assert.Equal(mayGoAlone, reply.TryGetProperty("mayGoAlone", out _));
+        Assert.Equal("ab", ValueOf(await await SendAsync(page, 2, "b")));
     }
 
     [Fact]
-    public async Task A_slow_call_without_an_upload_delays_its_own_room_and_no_other()
+    public async Task A_call_that_overtakes_another_in_its_authorization_does_not_run()
     {
-        await using var page = await site.ConnectAsync("ann");
-        var gate = HoldNext();
-        _ = page.InvokeAsync<JsonElement>("ClusterActors.CallAlone", "poster", _id, "Rename", new Rename("a"), $"command({_id},1,1)", false);
-        await Eventually.HoldsAsync(() => !site.App.Services.GetRequiredService<Gates>().Next.ContainsKey(_id), "the call is held up");
-        var second = await SendAsync(page, 2, "b", follows: true);
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        await await SendAsync(page, 1, "a");
+        var gate = site.Hold($"authorize {_id}");
+        var slow = await SendAsync(page, 2, "b", oldest: 2);
 
-        var elsewhere = await await SendAsync(page, 1, "x", id: $"{_id}-other");
+        Assert.Equal(NotRun, PageWireSpecs.FactsOf(await await SendAsync(page, 3, "c", oldest: 2)));
+
         gate.SetResult();
+        Assert.Equal(("ab", "abc"), (ValueOf(await slow), ValueOf(await await SendAsync(page, 3, "c", oldest: 3))));
+    }
 
-        Assert.Equal(("x", "ab"), (ValueOf(elsewhere), ValueOf(await second)));
+    [Fact]
+    public async Task A_call_waits_for_one_that_the_page_has_given_up_and_needs_no_outcome_of_it()
+    {
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        var gate = site.Hold(_id);
+        _ = await SendAsync(page, 1, "a");
+        var next = await SendAsync(page, 2, "b", oldest: 2);
+        await await SendAsync(page, 1, "x", id: $"{_id}-other");
+        Assert.False(next.IsCompleted);
+
+        gate.SetException(new RoomException(RoomError.Timeout, "The room is lost."));
+
+        Assert.Equal("b", ValueOf(await next));
     }
 
     [Fact]
     public async Task A_refusal_does_not_hold_up_the_next_call()
     {
-        await using var page = await site.ConnectAsync("ann");
+        await using var page = await PageWireSpecs.GreetAsync(site);
         var refused = await SendAsync(page, 1, "rude");
-        var next = await SendAsync(page, 2, "b", follows: true);
+        var next = await SendAsync(page, 2, "b");
 
-        Assert.EndsWith("Be polite. (rude)", (await Assert.ThrowsAsync<HubException>(() => refused)).Message, StringComparison.Ordinal);
+        Assert.Equal("""{"kind":"refused","code":"rude","message":"Be polite.","mayHaveHappened":false}""", (await refused).GetRawText());
         Assert.Equal("b", ValueOf(await next));
     }
 
     [Fact]
     public async Task A_call_beyond_the_limit_of_its_connection_does_not_run()
     {
-        await using var page = await site.ConnectAsync("ann");
-        var gate = HoldNext();
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        var gate = site.Hold(_id);
         List<Task<JsonElement>> calls = [];
-        for (var number = 1; number <= OrderedCalls.Lanes.MaxInFlight + 1; number++)
-            calls.Add(await SendAsync(page, number, "a", follows: number > 1));
+        for (var number = 1; number <= CallLanes.MaxInFlight + 1; number++)
+            calls.Add(await SendAsync(page, number, "a"));
 
-        Assert.Equal(CommandReplies.NotRun, (await Assert.ThrowsAsync<HubException>(() => calls[^1])).Message);
+        Assert.Equal(NotRun, PageWireSpecs.FactsOf(await calls[^1]));
         gate.SetResult();
-        Assert.Equal(OrderedCalls.Lanes.MaxInFlight, ValueOf(await calls[^2]).Length);
+        Assert.Equal(CallLanes.MaxInFlight, ValueOf(await calls[^2]).Length);
+    }
+
+    [Fact]
+    public async Task The_calls_of_a_client_without_a_hello_run_one_at_a_time_and_have_plain_replies()
+    {
+        await using var client = await site.ConnectAsync("ann");
+        var gate = site.Hold($"authorize {_id}");
+        await client.SendAsync("ClusterActors.Call", "poster", _id, "Rename", new Rename("a"), "first");
+        var second = client.InvokeAsync<string>("ClusterActors.Call", "poster", _id, "Rename", new Rename("b"), "second");
+        await site.WhenHeldAsync($"authorize {_id}");
+        Assert.Equal("", (await RoomHubSite.ViewAsync(client, "poster", _id)).GetString());
+
+        gate.SetResult();
+
+        Assert.Equal("ab", await second.WaitAsync(Eventually.Limit));
     }
 
     [Theory]
@@ -139,9 +186,9 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
     [InlineData("", 0)]
     public async Task The_watch_of_a_page_gets_the_version_of_its_reply_also_if_the_view_stays(string title, int operations)
     {
-        await using var page = await site.ConnectAsync("ann");
+        await using var page = await PageWireSpecs.GreetAsync(site);
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        await using var items = page.StreamAsync<JsonElement>("ClusterActors.WatchVersions", "poster", _id, true, limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var items = page.StreamAsync<JsonElement>("ClusterActors.Watch", "poster", _id, limit.Token).GetAsyncEnumerator(limit.Token);
         Assert.True(await items.MoveNextAsync());
 
         var reply = await await SendAsync(page, 1, title);
@@ -151,13 +198,14 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
     }
 
     [Fact]
-    public async Task Only_a_page_that_asks_for_versions_gets_a_splice()
+    public async Task Only_a_client_that_has_sent_the_hello_gets_a_splice()
     {
-        await using var page = await site.ConnectAsync("ann");
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        await using var client = await site.ConnectAsync("ann");
         await await SendAsync(page, 1, new string('a', 1000));
         using var limit = new CancellationTokenSource(Eventually.Limit);
-        await using var items = page.StreamAsync<JsonElement>("ClusterActors.WatchVersions", "poster", _id, true, limit.Token).GetAsyncEnumerator(limit.Token);
-        await using var plain = page.StreamAsync<JsonElement>("ClusterActors.Watch", "poster", _id, limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var items = page.StreamAsync<JsonElement>("ClusterActors.Watch", "poster", _id, limit.Token).GetAsyncEnumerator(limit.Token);
+        await using var plain = client.StreamAsync<JsonElement>("ClusterActors.Watch", "poster", _id, limit.Token).GetAsyncEnumerator(limit.Token);
         Assert.True(await items.MoveNextAsync() && await plain.MoveNextAsync());
 
         await await SendAsync(page, 2, "front");
@@ -174,27 +222,12 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
 
     private static (long, long) VersionOf(JsonElement item) => (item.GetProperty("epoch").GetInt64(), item.GetProperty("version").GetInt64());
 
-    private TaskCompletionSource HoldNext()
+    /// <summary>Sends a call, and returns its reply. The client writes its messages in order, so the hello's reply shows that the call has arrived.</summary>
+    private async Task<Task<JsonElement>> SendAsync(HubConnection page, int number, string title, int oldest = 1, string? id = null)
     {
-        var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        site.App.Services.GetRequiredService<Gates>().Next[_id] = gate.Task;
-        return gate;
-    }
-
-    /// <summary>Sends a call, and returns its reply. The .NET client reads an upload only after it has sent the invocation.</summary>
-    private async Task<Task<JsonElement>> SendAsync(HubConnection page, int number, string title, bool follows = false, string? id = null)
-    {
-        var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var reply = page.InvokeAsync<JsonElement>(
-            "ClusterActors.CallInOrder", "poster", id ?? _id, "Rename", new Rename(title), $"command({_id},{number},1)", follows, UploadAsync());
-        await sent.Task.WaitAsync(Eventually.Limit);
+        id ??= _id;
+        var reply = page.InvokeAsync<JsonElement>("ClusterActors.Call", "poster", id, "Rename", new Rename(title), $"command({id},{number},{oldest})");
+        await page.InvokeAsync("ClusterActors.Hello").WaitAsync(Eventually.Limit);
         return reply.WaitAsync(Eventually.Limit);
-
-        async IAsyncEnumerable<bool> UploadAsync()
-        {
-            sent.SetResult();
-            await Task.Yield();
-            yield break;
-        }
     }
 }

@@ -211,7 +211,7 @@ public sealed class RoomHubSpecs(Bank bank) : IClassFixture<Bank>
         await using var ann = await bank.ConnectAsync("ann", Guests);
 
         await Assert.ThrowsAnyAsync<Exception>(() =>
-            ann.InvokeAsync("ClusterActors.Call", "account", _newId, "Deposit", new { amount = 1, note = new string('x', 40_000) }, "key"));
+            ann.InvokeAsync("ClusterActors.Call", "account", _newId, "Deposit", new { amount = 1, note = new string('x', 140_000) }, "key"));
 
         await Eventually.HoldsAsync(() => ann.State == HubConnectionState.Disconnected, "the connection is closed");
         Assert.DoesNotContain(_newId, bank.Started);

@@ -31,10 +31,6 @@ internal sealed class HubClient : IDisposable
     /// <summary>Encodes an invocation with a result.</summary>
     public static byte[] Call(string target, params object[] arguments) => Encode(new { type = 1, invocationId = "1", target, arguments });
 
-    /// <summary>Encodes an invocation with a result and an upload stream.</summary>
-    public static byte[] CallWithUpload(string target, string streamId, params object[] arguments) =>
-        Encode(new { type = 1, invocationId = "1", target, arguments, streamIds = new[] { streamId } });
-
     public ValueTask SendAsync(ReadOnlyMemory<byte> message) => _socket.SendAsync(message, WebSocketMessageType.Text, endOfMessage: true, default);
 
     /// <summary>Returns the next message that is not a ping. It is valid until the next call.</summary>

@@ -12,9 +12,10 @@ namespace ClusterActors.Benchmarks.Hubs;
 internal sealed class OfferScenarios(Servers offering, Servers peer)
 {
     private const int Connections = 64;
+    private const string Call = "ClusterActors.Call";
+
+    // The cheapest method of version 0.17, for a call that was the only one of its connection.
     private const string CallAlone = "ClusterActors.CallAlone";
-    private const string CallInOrder = "ClusterActors.CallInOrder";
-    private const string CallOfVersion016 = "ClusterActors.Call";
 
     public static void Map(WebApplication app) => app.MapRoomHub<TallyHub>("/hub", offer =>
     {
@@ -24,38 +25,40 @@ internal sealed class OfferScenarios(Servers offering, Servers peer)
 
     public async Task RunAsync()
     {
-        await CompareAsync("any", CallAlone);
-        await CompareAsync("any", CallInOrder);
-        await CompareAsync("existing", CallAlone);
+        await CompareAsync("any");
+        await CompareAsync("existing");
     }
 
-    private Task CompareAsync(string type, string method)
+    /// <summary>A call takes the same path whether or not its connection has others in flight.</summary>
+    private Task CompareAsync(string type)
     {
         // The hand-written method does not ask whether its room exists.
-        var goal = type == "existing" && !peer.IsBaseline ? 1.5 : 1.1;
-        var methodOfPeer = peer.IsBaseline ? CallOfVersion016 : nameof(TallyHub.Count);
-        return new Scenarios(Mode.Offers, offering, peer).CompareCpuAsync($"CPU per command, {type} id, {method}", goal, depth: 1, async servers =>
+        var goal = peer.IsBaseline ? 1.05 : type == "existing" ? 1.5 : 1.1;
+        var methodOfPeer = peer.IsBaseline ? CallAlone : nameof(TallyHub.Count);
+        return new Scenarios(Mode.Offers, offering, peer).CompareCpuAsync($"CPU per command, {type} id", goal, depth: 1, async servers =>
         {
             var clients = await HubClients.ConnectAsync(servers.Ports, Connections);
-            return (clients, await Task.WhenAll(clients.Select(client => PrepareAsync(client, type, servers == offering ? method : methodOfPeer))));
+            return (clients, await Task.WhenAll(clients.Select(client => PrepareAsync(client, type, servers == offering ? Call : methodOfPeer))));
         });
     }
 
-    /// <summary>Returns a loop that sends the messages of live.js. That never ends its empty upload, and gives each one a new id.</summary>
+    /// <summary>Returns a loop that sends the messages of live.js.</summary>
     private static async Task<Func<ValueTask>> PrepareAsync(HubClient client, string type, string method)
     {
         var (page, number, count) = (Guid.NewGuid().ToString("N"), 0, new { by = "Ann", amount = 1 });
         await client.CallAsync(nameof(TallyHub.Create), page);
-        await client.SendAsync(HubClient.Encode(new { type = 4, invocationId = "0", target = "ClusterActors.User", arguments = Array.Empty<object>() }));
-        var userTag = JsonElement.Parse((await client.ReceiveAsync()).Span).GetProperty("item").GetString();
+        await client.SendAsync(method == Call
+            ? HubClient.Call("ClusterActors.Hello")
+            : HubClient.Encode(new { type = 4, invocationId = "0", target = "ClusterActors.User", arguments = Array.Empty<object>() }));
+        var greeting = JsonElement.Parse((await client.ReceiveAsync()).Span);
+        var userTag = (method == Call ? greeting.GetProperty("result").GetProperty("userTag") : greeting.GetProperty("item")).GetString();
         return async () =>
         {
             var key = $"command({page}-user-{userTag},{++number},{number})";
             await client.SendAsync(method switch
             {
+                Call => HubClient.Call(method, type, page, nameof(Count), count, key),
                 CallAlone => HubClient.Call(method, type, page, nameof(Count), count, key, false),
-                CallInOrder => HubClient.CallWithUpload(method, streamId: $"{number}", type, page, nameof(Count), count, key, false),
-                CallOfVersion016 => HubClient.Call(method, type, page, nameof(Count), count, key),
                 _ => HubClient.Call(method, page, count, key),
             });
 
