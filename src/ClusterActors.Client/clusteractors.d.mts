@@ -232,7 +232,10 @@ type AnyRooms = Record<string, {
  * connects to nothing, and each call and stream fails with the code `closed`.
  */
 export declare function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(url: string, options?: ConnectOptions): ConnectedRooms<TRooms>;
-/** Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`. */
+/**
+ * Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`.
+ * On an instance that is older than the page, the rooms wait until the connection reaches another one.
+ */
 export declare function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(connection: HubConnectionLike): RoomClient<TRooms>;
 /**
  * Calls `onView` with the newest view of a room, through any reconnect. The hub method returns the result of `WatchChangesAsync`.

@@ -67,6 +67,9 @@
 			mayHaveHappened
 		});
 	}
+	function errorOf({ message, code, first }, cause) {
+		return Object.assign(cause === void 0 ? new Error(message) : new Error(message, { cause }), { code }, first !== void 0 && { first });
+	}
 	function unserializable(method, mayHaveHappened, cause) {
 		return commandError(`${method}: an argument cannot be serialized. ${describe(cause)}`, "invalid-argument", mayHaveHappened, cause);
 	}
@@ -170,15 +173,24 @@
 		});
 		return status !== void 0;
 	}
+	function refusalBySignalR(error) {
+		if (!/^Failed to invoke '/.test(messageOf(error))) return void 0;
+		const [code, message] = messageOf(error).endsWith(" because user is unauthorized") ? ["forbidden", "You are not allowed to do this."] : ["invalid-argument", "The server cannot read this request."];
+		return {
+			kind: "refused",
+			code,
+			message,
+			mayHaveHappened: false
+		};
+	}
 	const isUnexpected = (error) => /^An (unexpected error occurred invoking '[^']*' on the server|error occurred on the server while streaming results)\.(?! HubException: )/.test(messageOf(error));
 	const isUnknownMethod = (error) => /^Failed to invoke '[^']*' due to an error on the server\. HubException: Method does not exist\.$/.test(messageOf(error));
+	const trimNotice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
 	function markStreamError(error) {
 		const code = / \(([\w.-]{1,64})\)$/.exec(messageOf(error))?.[1] ?? (isUnknownMethod(error) ? "not-offered" : void 0);
-		withCode(error, code);
+		const first = Number(trimNotice.exec(messageOf(error))?.[1]);
+		withCode(first ? Object.assign(error, { first }) : error, code);
 		return { isRefusal: !isUnexpected(error) && code !== "overloaded" };
-	}
-	function firstStoredEntry(error) {
-		return Number(/(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/.exec(messageOf(error))?.[1]) || void 0;
 	}
 	const refusalPrefix = /^An (?:error occurred invoking the command|unexpected error occurred invoking '[^']*' on the server)\. HubException: /;
 	const refusalParts = /^(.*?)(?: \(([\w.-]{1,64})?(?:; may have happened)?\))?$/s;
@@ -337,12 +349,13 @@
 		url.searchParams.set("negotiateVersion", "renew-cookie");
 		return url.href;
 	}
+	const helloMethod = "ClusterActors.Hello";
+	const errorInItem = (item) => item?.error;
 	const userStream = ["ClusterActors.User"];
 	const viewStream = ({ type, id }) => [
-		"ClusterActors.WatchVersions",
+		"ClusterActors.Watch",
 		type,
-		id,
-		true
+		id
 	];
 	const historyStream = ({ type, id }) => [
 		"ClusterActors.Follow",
@@ -356,6 +369,7 @@
 		before,
 		limit
 	];
+	const isEnd = (item) => item?.end === true;
 	const presenceStream = ({ type, id }) => [
 		"ClusterActors.Presence",
 		type,
@@ -396,6 +410,7 @@
 		};
 	}
 	const commandKey = (lane, userTag, number, oldest) => `command(${lane}${userTag && `-user-${userTag}`},${number},${oldest})`;
+	const callMethod = "ClusterActors.Call";
 	const callArguments = ({ type, id }, name, input) => [
 		type,
 		id,
@@ -406,30 +421,61 @@
 		value: reply.value,
 		version: versionOf(reply)
 	});
-	const emptyUpload = { subscribe: () => ({ dispose() {} }) };
-	var CallInvoker = class {
+	const errorInReply = (reply) => reply.kind === void 0 ? void 0 : reply;
+	// src/greeting.ts
+	const searchTime = 3e4;
+	var Greeting = class {
+		hello;
+		refusal;
 		#connection;
-		#mayGoAlone = false;
-		#isOneAlone = false;
+		#connectionNumber = 0;
+		#refusedSince = 0;
+		#failures = 0;
 		constructor(connection) {
 			this.#connection = connection;
-			connection.onreconnecting?.(() => {
-				this.#mayGoAlone = false;
-			});
-			connection.onclose?.(() => {
-				this.#mayGoAlone = false;
-			});
 		}
-		invoke(args, key, follows) {
-			const isAlone = this.#mayGoAlone && !this.#isOneAlone;
-			const reply = isAlone ? this.#connection.invoke("ClusterActors.CallAlone", ...args, key, follows) : this.#connection.invoke("ClusterActors.CallInOrder", ...args, key, follows, emptyUpload);
-			const end = (result) => {
-				if (isAlone) this.#isOneAlone = false;
-				if (result?.mayGoAlone) this.#mayGoAlone = true;
-			};
-			this.#isOneAlone ||= isAlone;
-			reply.then(end, () => end(void 0));
-			return reply;
+		get lastingRefusal() {
+			return this.refusal?.code === "not-offered" && Date.now() - this.#refusedSince < searchTime ? void 0 : this.refusal;
+		}
+		async begin(onAnswer) {
+			const number = ++this.#connectionNumber;
+			const isCurrent = () => number === this.#connectionNumber && this.#connection.state === "Connected";
+			this.hello = void 0;
+			for (let isRefused = false; isCurrent();) {
+				try {
+					const hello = await this.#ask(isRefused && this.refusal?.code === "not-offered" && monitorOf(this.#connection).isManaged);
+					if (isCurrent()) [this.hello, this.refusal, this.#failures] = [
+						hello,
+						void 0,
+						0
+					];
+					return onAnswer(hello.userTag);
+				} catch (error) {
+					if (isCurrent() && this.#noteRefusal(error) && !isRefused) {
+						isRefused = true;
+						onAnswer();
+					}
+				}
+				await new Promise((resolve) => unref(setTimeout(resolve, delayAfter(this.#failures++))));
+			}
+		}
+		async #ask(leavesInstance) {
+			const connection = this.#connection;
+			const timeout = connection.serverTimeoutInMilliseconds;
+			if (leavesInstance) connection.serverTimeoutInMilliseconds = 1;
+			try {
+				return await connection.invoke(helloMethod);
+			} finally {
+				if (leavesInstance) connection.serverTimeoutInMilliseconds = timeout;
+			}
+		}
+		#noteRefusal(cause) {
+			const refusal = refusalBySignalR(cause);
+			if (!refusal) return false;
+			const [message, code] = refusal.code === "forbidden" ? [refusal.message, refusal.code] : ["The server is older than this page, or offers no rooms. Reload the page.", "not-offered"];
+			if (this.refusal?.code !== code) [this.refusal, this.#refusedSince] = [withCode(new Error(message, { cause }), code), Date.now()];
+			monitorOf(this.#connection).changed();
+			return true;
 		}
 	};
 	// src/logins.ts
@@ -437,6 +483,7 @@
 		#connection;
 		#login = {};
 		#isAsked = false;
+		#greeting;
 		constructor(connection) {
 			this.#connection = connection;
 			connection.onreconnecting?.(() => {
@@ -446,6 +493,17 @@
 				this.#isAsked = false;
 			});
 			connection.onreconnected?.(() => void this.current());
+		}
+		get hello() {
+			this.current();
+			return this.#isAsked ? this.#greeting?.hello : void 0;
+		}
+		get greeting() {
+			return this.#greeting;
+		}
+		expectRooms() {
+			this.#greeting = new Greeting(this.#connection);
+			this.#isAsked = false;
 		}
 		current() {
 			const { state } = this.#connection;
@@ -465,8 +523,7 @@
 				if (login.tag === void 0) this.#isAsked = false;
 				monitor.changed();
 			};
-			this.#isAsked = true;
-			this.#connection.stream(...userStream).subscribe({
+			const askForTag = () => this.#connection.stream(...userStream).subscribe({
 				next: answer,
 				complete: () => answer(""),
 				error: (error) => queueMicrotask(() => {
@@ -475,6 +532,9 @@
 					else if (isConnected) setTimeout(askAgain, delayAfter(0));
 				})
 			});
+			this.#isAsked = true;
+			if (this.#greeting) this.#greeting.begin((tag) => tag === void 0 ? askForTag() : answer(tag));
+			else askForTag();
 		}
 	};
 	const loginsOf = perConnection((connection) => new Logins(connection));
@@ -489,7 +549,6 @@
 	}
 	// src/command-queue.ts
 	const maxCommandsInFlight = 32, maxCommands = 1e4;
-	const maxCallsInFlight = 64;
 	const maxFaults = 4;
 	const randomWord = () => globalThis.crypto?.getRandomValues(new Uint32Array(1))[0] ?? Math.floor(Math.random() * 2 ** 32);
 	var Lane = class {
@@ -504,17 +563,14 @@
 		#connection;
 		#monitor;
 		#logins;
-		#invoker;
 		#commands = new Lane();
 		#busyRooms = new Set();
 		#listener = () => this.#sendDue();
 		#callsInFlight = 0;
-		#isSuspectInFlight = false;
 		constructor(connection) {
 			this.#connection = connection;
 			this.#monitor = monitorOf(connection);
 			this.#logins = loginsOf(connection);
-			this.#invoker = new CallInvoker(connection);
 		}
 		admit() {
 			if (this.#monitor.pending >= maxCommands) throw commandError(`${maxCommands} commands are waiting, which is the limit. Await some of them first.`, "too-many", false);
@@ -564,9 +620,10 @@
 			if (this.#monitor.isEnded) return this.#failAll();
 			this.#logins.current();
 			this.#sendCommands();
+			const { hello } = this.#logins;
 			for (const lane of this.#busyRooms) {
-				if (!this.#isConnected || this.#callsInFlight >= maxCallsInFlight) return;
-				this.#sendCalls(lane.order);
+				if (!hello || !this.#isConnected || this.#callsInFlight >= hello.maxCalls) return;
+				this.#sendCalls(lane.order, hello);
 			}
 		}
 		#sendCommands() {
@@ -577,50 +634,57 @@
 				if (entry.phase === "delaying" || entry.attempts > 1) return;
 			}
 		}
-		#sendCalls(order) {
+		#sendCalls(order, { maxCalls, maxCallBytes }) {
 			for (let next = order.next(); next; next = order.next()) {
 				const { call, previous } = next;
-				const mayFollow = !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
-				if (call.login.tag === void 0 || previous && !mayFollow || call.isSuspect && this.#isSuspectInFlight) return;
+				if (call.login.tag === void 0 || previous && this.#callsInFlight >= maxCalls / 2) return;
+				if (maxCallBytes !== null && isLargerThan(maxCallBytes, call.args)) {
+					this.#fail(call, commandError("This is too large to send.", "too-large", call.doubts > 0));
+					continue;
+				}
 				order.sent(call);
 				call.follows = previous !== void 0;
 				this.#send(call, () => this.#invokeCall(call));
 			}
 		}
 		#invokeCall(call) {
-			const { isSuspect = false, follows = false } = call;
 			call.onSend?.();
-			const reply = this.#invoker.invoke(call.args, keyOf(call), follows);
+			const reply = this.#connection.invoke(callMethod, ...call.args, keyOf(call));
 			const end = () => {
 				this.#callsInFlight--;
-				if (isSuspect) this.#isSuspectInFlight = false;
 				this.#monitor.changed();
 			};
 			this.#callsInFlight++;
-			this.#isSuspectInFlight ||= isSuspect;
 			reply.then(end, end);
 			return reply;
 		}
 		async #send(entry, invoke) {
 			if (Date.now() >= entry.deadline) return this.#giveUp(entry);
+			const isCall = entry.lane !== this.#commands;
 			entry.phase = "sent";
 			entry.attempts++;
 			entry.doubts++;
 			let hasFailedAtOnce;
 			try {
-				const reply = invoke();
-				hasFailedAtOnce = Promise.race([reply, void 0]).then(() => false, () => true);
-				entry.resolve(await reply);
-				this.#remove(entry);
+				const attempt = invoke();
+				hasFailedAtOnce = Promise.race([attempt, void 0]).then(() => false, () => true);
+				const reply = await attempt;
+				const error = isCall ? errorInReply(reply) : void 0;
+				if (!error) {
+					entry.resolve(reply);
+					return this.#remove(entry);
+				}
+				entry.phase = "delaying";
+				entry.lastError = errorOf(error);
+				this.#endUnlessRepeatable(entry, failureOfCall(error));
 			} catch (error) {
 				entry.phase = "delaying";
 				entry.lastError = error;
-				entry.isSuspect ||= isUnreadable(error);
-				const failure = failureOf(error, this.#isConnected);
+				const failure = isCall ? failureOfCall(refusalBySignalR(error)) : failureOf(error, this.#isConnected);
 				if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.doubts > 1, error));
 				else this.#endUnlessRepeatable(entry, failure);
-				if (entry.lane.order.calls.has(entry)) this.#repeat(entry);
 			}
+			if (entry.lane.order.calls.has(entry)) this.#repeat(entry);
 		}
 		#repeat(entry) {
 			const wait = () => {
@@ -636,22 +700,36 @@
 			if (failure.hasProof) entry.doubts--;
 			if (failure.kind === "refusal") {
 				const mayHaveHappened = entry.doubts > 0 || failure.code === "outcome-unknown";
-				this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappened, entry.lastError));
+				const reason = entry.lane === this.#commands ? withAdvice(failure.reason) : failure.reason;
+				this.#fail(entry, commandError(reason, failure.code, mayHaveHappened, entry.lastError));
 			} else if (failure.kind === "fault" && ++entry.faults >= maxFaults) this.#giveUp(entry);
 		}
 		#giveUp(entry) {
+			const [message, code] = entry.lane === this.#commands ? this.#endOfCommand(entry) : this.#endOfCall(entry);
+			this.#fail(entry, commandError(message, code, entry.doubts > 0, entry.lastError));
+		}
+		#endOfCommand(entry) {
 			const { method, lastError } = entry;
 			const reason = withAdvice(describe(lastError ?? "There was no result in time."));
-			const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown] : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"] : this.#hasOnlyQueued(entry) ? ["it has waited in the page's queue behind earlier calls until its timeout. Nothing has changed.", "unavailable"] : ["the server was not available. Nothing has changed.", "unavailable"];
-			this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
+			if (entry.doubts > 0) return [`${method}: outcome unknown. ${reason}`, outcomeUnknown];
+			if (entry.faults >= maxFaults) return [`${method}: the room has failed. ${reason}`, "failed"];
+			return [`${method}: ${this.#hasOnlyQueued(entry) ? "it has waited in the page's queue behind earlier calls until its timeout" : "the server was not available"}. Nothing has changed.`, "unavailable"];
+		}
+		#endOfCall(entry) {
+			const refusal = this.#logins.greeting?.refusal;
+			const reason = entry.faults >= maxFaults ? describe(entry.lastError) : "The server has not confirmed this.";
+			if (entry.doubts > 0) return [`${reason} Check whether it has taken effect before you try again.`, outcomeUnknown];
+			if (entry.faults >= maxFaults) return [`${reason} Nothing has changed.`, "failed"];
+			if (refusal) return [refusal.message, refusal.code];
+			return [`${this.#hasOnlyQueued(entry) ? "This has waited too long in the page's queue, behind earlier calls" : "The server is not available"}. Nothing has changed.`, "unavailable"];
 		}
 		#hasOnlyQueued({ phase, lastError, deadline }) {
 			const { knownAt = 1e400 } = this.#logins.current();
 			return phase === "waiting" && lastError === void 0 && this.#isConnected && knownAt < deadline;
 		}
 		#failAll() {
-			const reason = this.#monitor.unusable?.message ?? "the page has closed the connection.";
-			for (const entry of [this.#commands, ...this.#busyRooms].flatMap((lane) => [...lane.order.calls])) this.#fail(entry, commandError(`${entry.method}: ${reason}`, "closed", entry.doubts > 0));
+			const reason = this.#monitor.unusable?.message ?? "The page has closed the connection.";
+			for (const entry of [this.#commands, ...this.#busyRooms].flatMap((lane) => [...lane.order.calls])) this.#fail(entry, commandError(entry.lane === this.#commands ? `${entry.method}: ${reason}` : reason, "closed", entry.doubts > 0));
 		}
 		#fail(entry, error) {
 			entry.reject(error);
@@ -676,6 +754,27 @@
 	function keyOf({ lane, login, number }) {
 		const [oldest] = lane.order.calls;
 		return commandKey(lane.name, login.tag, number, oldest.number);
+	}
+	function failureOfCall(error) {
+		const hasProof = error?.mayHaveHappened === false;
+		if (error?.kind === "refused") return {
+			kind: "refusal",
+			hasProof,
+			reason: error.message,
+			code: error.code
+		};
+		return {
+			kind: !error || error.kind === "unavailable" ? "no outcome" : "fault",
+			hasProof
+		};
+	}
+	function isLargerThan(maxBytes, args) {
+		try {
+			const json = JSON.stringify(args);
+			return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
+		} catch {
+			return false;
+		}
 	}
 	async function isUnserializable(hasFailedAtOnce, error, args) {
 		if (await hasFailedAtOnce) return !isClosing(error);
@@ -944,6 +1043,7 @@
 	const admissionDelay = 500;
 	const overloadDelay = 1e3;
 	const maxImmediateRecoveries = 3;
+	const conditionOf = (error, cause) => (error.kind === "refused" ? refused : reconnecting)(errorOf(error, cause));
 	var Stream = class {
 		condition = reconnecting();
 		#connection;
@@ -968,7 +1068,7 @@
 			this.#monitor.changed();
 		}
 		get isLasting() {
-			return !this.#reader.complete;
+			return !this.#reader.isBrief;
 		}
 		get isDelaying() {
 			return this.#phase === "delaying";
@@ -980,6 +1080,7 @@
 		resume() {
 			if (this.#phase === "paused" && this.#reader.isIdle?.()) this.#phase = "waiting";
 			if (this.#phase !== "waiting" || this.#connection.state !== "Connected" || this.#reader.isFull?.()) return;
+			if (this.#reader.isOfRoom && !loginsOf(this.#connection).hello) return this.#awaitHello();
 			this.#phase = "open";
 			this.#timer = setTimeout(() => {
 				this.#failures = 0;
@@ -1005,6 +1106,12 @@
 			this.#monitor.streams.delete(this);
 			this.#monitor.changed();
 		}
+		#awaitHello() {
+			const refusal = loginsOf(this.#connection).greeting?.lastingRefusal;
+			if (!refusal || refusal === this.condition.error) return;
+			this.#setCondition(refused(refusal));
+			queueMicrotask(() => this.#phase !== "stopped" && this.#reader.fail(refusal));
+		}
 		#subscribe() {
 			const subscription = this.#subscription = {};
 			const whileOpen = (handle) => {
@@ -1019,20 +1126,26 @@
 					next: (item) => whileOpen(() => this.#receive(item)),
 					error: (error) => whileOpen(() => {
 						subscription.source = void 0;
-						this.#end(markStreamError(error).isRefusal ? {
-							status: "refused",
-							error
-						} : reconnecting(withCode(error, "failed")));
+						this.#end(this.#conditionAfter(error));
 					}),
 					complete: () => whileOpen(() => {
 						subscription.source = void 0;
-						if (this.#reader.complete) this.#reader.complete();
-						else this.#end(reconnecting(new Error(`The server ended the stream of ${this.#name}.`)));
+						this.#end(reconnecting(new Error(this.#reader.isOfRoom ? "The server is not available." : `The server ended the stream of ${this.#name}.`)));
 					})
 				});
 			});
 		}
+		#conditionAfter(error) {
+			if (!this.#reader.isOfRoom) return markStreamError(error).isRefusal ? {
+				status: "refused",
+				error
+			} : reconnecting(withCode(error, "failed"));
+			const refusal = refusalBySignalR(error);
+			return refusal ? conditionOf(refusal, error) : reconnecting(withCode(error, "failed"));
+		}
 		#receive(item) {
+			const error = this.#reader.isOfRoom && errorInItem(item);
+			if (error) return this.#end(conditionOf(error));
 			this.#mayAwaitAdmission = false;
 			this.#reader.receive(item);
 			this.#setCondition(live);
@@ -1086,10 +1199,24 @@
 	const maxEntries = 1e3;
 	function follow(connection, method, args, onValue, options = {}) {
 		checkStreamArguments(connection, args, onValue);
+		return begin(connection, {
+			invocation: [method, ...args],
+			name: method,
+			isOfRoom: false
+		}, onValue, options);
+	}
+	function followRoom(connection, room, onValue, options = {}) {
+		return begin(connection, {
+			invocation: historyStream(room),
+			name: `${room.type}.follow`,
+			isOfRoom: true
+		}, onValue, options);
+	}
+	function begin(connection, source, onValue, options) {
 		const { after = 0, last } = options;
 		if (!Number.isSafeInteger(after) || after < 0) throw new TypeError(`"after" must be a whole number from 0, but is ${JSON.stringify(after)}.`);
 		if (last !== void 0 && !(Number.isInteger(last) && last >= 1 && last <= 1e3)) throw new TypeError(`"last" must be a whole number from 1 to ${maxEntries}, but is ${JSON.stringify(last)}.`);
-		const follower = new Follower(connection, [method, ...args], onValue, {
+		const follower = new Follower(connection, source, onValue, {
 			...options,
 			after
 		});
@@ -1097,6 +1224,7 @@
 	}
 	var Follower = class {
 		mayBeSilent = true;
+		isOfRoom;
 		#invocation;
 		#method;
 		#onValue;
@@ -1108,9 +1236,10 @@
 		#waitingEdits = 0;
 		#isCalling = false;
 		#isStopped = false;
-		constructor(connection, invocation, onValue, options) {
-			this.#invocation = invocation;
-			this.#method = invocation[0];
+		constructor(connection, source, onValue, options) {
+			this.isOfRoom = source.isOfRoom;
+			this.#invocation = source.invocation;
+			this.#method = source.name;
 			this.#onValue = onValue;
 			this.#options = options;
 			const kept = options.cursor ?? {};
@@ -1150,7 +1279,7 @@
 				this.#skipTo(this.#start, 1, error);
 				return true;
 			}
-			const first = firstStoredEntry(error);
+			const { first } = error;
 			if (first === void 0) return false;
 			if (onTrimmed && first <= this.#cursor.position) this.#cursor.historyId = void 0;
 			this.#skipTo(0, first, error);
@@ -1465,6 +1594,7 @@
 		#createReader() {
 			let view;
 			return {
+				isOfRoom: true,
 				open: () => {
 					view = void 0;
 					this.#hasPlainViews = false;
@@ -1622,18 +1752,20 @@
 			[resolve, reject] = ends;
 		});
 		const stream = new Stream(connection, name, {}, {
+			isOfRoom: true,
+			isBrief: true,
 			open() {
 				entries = [];
 				return olderStream(room, before, limit);
 			},
 			receive(item) {
+				if (isEnd(item)) return resolve();
 				const { number, value } = readHistoryItem(item, name);
 				entries.push({
 					number,
 					value
 				});
 			},
-			complete: resolve,
 			fail(error) {
 				const passes = error.code === "unavailable" || error.code === "overloaded";
 				if (stream.condition.status === "refused" || !passes && ++failures >= maxFailedReads) reject(error);
@@ -1641,7 +1773,7 @@
 			connectionFailed: ({ error, isRefusal }) => isRefusal && reject(error),
 			abandon: reject
 		});
-		const timer = setTimeout(() => reject(commandError(`${name}: the server was not available.`, "unavailable", false, stream.condition.error)), timeout);
+		const timer = setTimeout(() => reject(commandError("The server is not available.", "unavailable", false, stream.condition.error)), timeout);
 		const abort = () => reject(signal?.reason);
 		try {
 			signal?.addEventListener("abort", abort);
@@ -1660,6 +1792,7 @@
 		const name = `${room.type}.presence`;
 		const users = new Set();
 		const stream = new Stream(connection, name, options, {
+			isOfRoom: true,
 			open() {
 				users.clear();
 				return presenceStream(room);
@@ -1682,14 +1815,13 @@
 	function createRoom(connection, address) {
 		const view = new LiveView(connection, address);
 		const lane = new Lane();
-		const [historyMethod, ...historyArguments] = historyStream(address);
 		const room = {
 			watch: (onView, options = {}) => view.watch(checked(onView), options),
 			view: {
 				get: () => view.snapshot,
 				subscribe: (listener) => view.subscribe(checked(listener))
 			},
-			follow: (onEntry, options) => follow(connection, historyMethod, historyArguments, checked(onEntry), options),
+			follow: (onEntry, options) => followRoom(connection, address, checked(onEntry), options),
 			older: (options) => older(connection, address, options),
 			presence: (onUsers, options) => presence(connection, address, checked(onUsers), options),
 			async call(name, input = {}, options) {
@@ -1757,10 +1889,11 @@
 		}).catch(() => {
 			if (!closing.signal.aborted) timer = setTimeout(start, maxRetryWindow);
 		});
+		const rooms = roomsOf(connection);
 		if (unusable) monitor.end(unusable);
 		else start();
 		return {
-			...roomsOf(connection),
+			...rooms,
 			connection,
 			close() {
 				closing.abort();
@@ -1783,10 +1916,13 @@
 			};
 		}
 	}
-	const clientOf = perConnection((connection) => ({
-		get: createRoomCache(connection),
-		status: createStatusStore(connection)
-	}));
+	const clientOf = perConnection((connection) => {
+		loginsOf(connection).expectRooms();
+		return {
+			get: createRoomCache(connection),
+			status: createStatusStore(connection)
+		};
+	});
 	function roomsOf(connection) {
 		checkConnection(connection);
 		return clientOf(connection);

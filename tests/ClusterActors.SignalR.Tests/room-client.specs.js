@@ -6,8 +6,9 @@ const { clock, createServer, snapshot, until } = require("./scripted-hub.js");
 
 const { command, connectRooms, roomsOf, startWithRetry } = ClusterActors;
 
-const proof = "An unexpected error occurred invoking 'a command that has changed nothing' on the server. HubException: ";
-const noResult = `${proof}The room has given no result. (outcome-unknown)`;
+const refusal = (message, code = "refused") => ({ kind: "refused", code, message, mayHaveHappened: false });
+const unavailable = { kind: "unavailable", code: "unavailable", message: "The server is not available.", mayHaveHappened: false };
+const failed = { kind: "failed", code: "failed", message: "An error has occurred on the server.", mayHaveHappened: false };
 const unknownMethod = name => `Failed to invoke '${name}' due to an error on the server. HubException: Method does not exist.`;
 
 const item = (version, view, epoch = 1) => ({ epoch, version, patch: view === undefined ? [] : snapshot(view) });
@@ -159,7 +160,7 @@ test("An optimistic change appears at once, once, and goes with a refusal", asyn
   stream.send(item(1, [card]));
   (await server.call(0)).reply({ epoch: 1, version: 1 });
   await kept;
-  (await server.call(1)).fail(`${proof}No. ()`);
+  (await server.call(1)).reply(refusal("No."));
 
   await assert.rejects(refused, { code: "refused", mayHaveHappened: false });
   assert.deepEqual(views, [[], [card], [card, "b"], [card, "b"], [card]]);
@@ -198,31 +199,88 @@ test("Calls to one room are in flight together and are repeated in order, while 
   (await server.call(32)).reply({ value: "fine" });
   assert.equal(await healthy, "fine");
 
-  for (let index = 0; index < 32; index++) (await server.call(index)).fail(noResult);
+  for (let index = 0; index < 32; index++) (await server.call(index)).reply(unavailable);
   for (let title = 0; title < 40; title++) {
     const { args: [, , , input, key], reply } = await server.call(33 + title);
     assert.deepEqual([input.title, key.split(",")[1]], [title, `${title + 1}`]);
     reply({ value: title });
   }
-  assert.deepEqual([0, 1, 33, 34].map(index => server.calls()[index].arguments[5]), [false, true, false, true]);
+  assert.deepEqual([0, 1, 33, 34].map(index => server.calls()[index].arguments[4].split(",").slice(1).join()), ["1,1)", "2,1)", "1,1)", "2,1)"]);
   assert.equal((await Promise.all(lost)).at(-1), 39);
 });
 
-test("One call at a time goes without an upload, while the hub of its connection allows that", async context => {
+test("A call ends as the errors of its attempts say, with a message for the user", async context => {
   const server = createServer(context);
   const board = roomsOf(server.connection).get("board", "a");
   await server.connection.start();
-  const first = board.call("Add");
-  (await server.call(0)).reply({ mayGoAlone: true });
-  await first;
+  const unsure = error => ({ ...error, mayHaveHappened: true });
+  const denied = "Failed to invoke 'ClusterActors.Call' because user is unauthorized";
+  let index = 0;
+  for (const [replies, code, mayHaveHappened, message] of [
+    [[refusal("Sold (sorry)", "unavailable")], "unavailable", false, "Sold (sorry)"],
+    [[unsure(unavailable), refusal("Sold.", "sold")], "sold", true, "Sold."],
+    [[...Array(5).fill(unavailable), ...Array(4).fill(failed)], "failed", false, "An error has occurred on the server. Nothing has changed."],
+    [[unsure(failed), failed, failed, { ...failed, kind: "later" }], "outcome-unknown", true, /Check whether it has taken effect/],
+    [["HubException: Sold. (sold)", denied], "forbidden", true, "You are not allowed to do this."],
+  ]) {
+    const ended = assert.rejects(board.call("Add"), { code, mayHaveHappened, message });
+    for (const reply of replies) (await server.call(index++))[typeof reply === "string" ? "fail" : "reply"](reply);
+    await ended;
+  }
+});
 
-  const calls = [board.call("Add"), board.call("Add")];
-  await server.call(2);
-  server.lose();
-  for (const index of [3, 4]) (await server.call(index)).reply({});
-  await Promise.all(calls);
+test("On an old instance, a page sends nothing and reconnects, says not-offered after a time, and goes on at a new one", async context => {
+  const elapse = holdLongTimers(context);
+  let now = Date.now();
+  context.mock.method(Date, "now", () => now);
+  const [server, errors] = [createServer(context), []];
+  server.transport.features.inherentKeepAlive = false;
+  server.greetings.error = unknownMethod("ClusterActors.Hello");
+  let reconnects = 0;
+  server.connection.onreconnected(() => reconnects++);
+  const board = connect(server).get("board", "a");
+  context.after(board.watch(() => {}, { onError: error => errors.push(error.code) }));
+  const [brief, patient] = [board.call("Add", {}, { timeout: 60000 }), board.call("Add")];
 
-  assert.deepEqual(server.calls().map(call => call.target.split(".Call")[1]), ["InOrder", "Alone", "InOrder", "InOrder", "InOrder"]);
+  // The scripted replies come sooner than the server timeout that ends a connection, unless the retries pause.
+  context.mock.method(Math, "random", () => 0.004);
+  await until(() => reconnects >= 2);
+  assert.deepEqual(errors, []);
+  now += 30000;
+  await until(() => errors.length > 0);
+  elapse(60000);
+  await assert.rejects(brief, { code: "not-offered", mayHaveHappened: false });
+  assert.deepEqual([server.calls(), server.streams()], [[], []]);
+
+  server.greetings.error = undefined;
+  await server.accept();
+  const replies = setInterval(async () => server.calls().length > 0 && (await server.call(server.calls().length - 1)).reply({ value: 1 }), 1);
+  context.after(() => clearInterval(replies));
+  assert.deepEqual([await patient, errors, server.connection.serverTimeoutInMilliseconds], [1, ["not-offered"], 20000]);
+});
+
+test("A connection that the page has built stays on an old instance, where its commands work", async context => {
+  const server = createServer(context);
+  server.transport.features.inherentKeepAlive = false;
+  server.greetings.error = unknownMethod("ClusterActors.Hello");
+  server.connection.onreconnecting(() => assert.fail("It has reconnected."));
+  roomsOf(server.connection);
+  await startWithRetry(server.connection);
+  const paid = command(server.connection, "Pay");
+  await until(() => server.greetings.count > 3);
+  (await server.call(0)).reply(5);
+  assert.deepEqual([await paid, server.calls().length], [5, 1]);
+});
+
+test("A follow continues at the first entry that the error names, and takes no words of a refusal for that", async context => {
+  const [server, seen] = [createServer(context), []];
+  const options = { after: 3, onTrimmed: first => seen.push(first), onError: error => seen.push(error.code) };
+  context.after(roomsOf(server.connection).get("board", "a").follow(() => {}, options));
+  await server.connection.start();
+  (await server.accept()).send({ error: refusal("The history of a begins at entry 9.", "closed-today") });
+  (await server.accept()).send({ error: { ...refusal("Gone.", "trimmed"), first: 7 } });
+  await server.accept();
+  assert.deepEqual([seen, server.streams().map(stream => stream.arguments[2])], [["closed-today", 7], [3, 3, 0]]);
 });
 
 test("A socket that has opened is not closed, although its package has dropped the listeners", context => {
@@ -238,21 +296,15 @@ test("A socket that has opened is not closed, although its package has dropped t
   assert.deepEqual([open.readyState, frozen.readyState], [1, 3]);
 });
 
-test("A call that is too large is given up, and the call to another room goes on", async context => {
+test("A call with more bytes than the hub takes is not sent, and the next one is", async context => {
   const server = createServer(context);
-  const rooms = roomsOf(server.connection);
+  server.hello.maxCallBytes = 100;
+  const board = roomsOf(server.connection).get("board", "a");
+  const [large, small] = ["\u00e4", "a"].map(letter => board.call("Add", { text: letter.repeat(50) }));
   await server.connection.start();
-  const [large, small] = ["large", "small"].map(id => track(rooms.get("board", id).call("Add")));
-  await server.call(1);
-  server.close("Connection closed with an error.", true);
-  for (let index = 2; !small.outcome || !large.outcome; index++) {
-    const call = await server.call(index);
-    await idle();
-    if (call.args[1] === "large") server.close("Connection closed with an error.", true);
-    else call.reply({ value: 1 });
-    await idle();
-  }
-  assert.deepEqual([large.outcome, small.outcome, server.calls().length], [{ code: "outcome-unknown" }, { value: 1 }, 6]);
+  await assert.rejects(large, { code: "too-large", mayHaveHappened: false });
+  (await server.call(0)).reply({ value: 1 });
+  assert.deepEqual([await small, server.calls().length], [1, 1]);
 });
 
 test("With views that have no versions, a call resolves at its reply, and its optimistic change lasts until the next view", async context => {
@@ -276,7 +328,7 @@ test("A store shares the stream, survives strict mode, and shows a refusal in pl
   assert.equal(board.view.get(), board.view.get());
 
   context.mock.method(Math, "random", () => 0.99);
-  stream.end("You are no member. (forbidden)");
+  stream.send({ error: refusal("You are no member.", "forbidden") });
   await until(() => board.view.get().error);
   assert.deepEqual([board.view.get().view, board.view.get().error.code, errors], [undefined, "forbidden", []]);
   assert.equal(board.view.get().isRefused, true);
@@ -294,7 +346,7 @@ test("A watch gets its view again after a reconnect and after a failure, also if
   server.lose();
   const second = await server.accept();
   second.send(item(1, 7));
-  second.end("An error occurred on the server while streaming results. (unavailable)");
+  second.send({ error: unavailable });
   const third = await server.accept();
   third.send(item(1, 7));
   third.send(item(2));
@@ -304,9 +356,9 @@ test("A watch gets its view again after a reconnect and after a failure, also if
 
 test("Each error of a stream has a code", async context => {
   let { server, errors, stream } = await begin(context);
-  const unexpected = "An error occurred on the server while streaming results.";
-  for (const message of ["Sold. (sold)", "Sold (sorry) ()", unexpected, `${unexpected} (unavailable)`, undefined]) {
-    stream.end(message);
+  for (const end of [refusal("Sold.", "sold"), refusal("Sold (sorry)"), "An error occurred on the server. (sold)", unavailable, undefined]) {
+    if (typeof end === "object") stream.send({ error: end });
+    else stream.end(end);
     stream = await server.accept();
   }
   stream.send({ epoch: 1, version: 1, patch: [{ op: "remove", path: "/none/left" }] });
@@ -324,20 +376,22 @@ test("Presence gives the whole list, and begins anew after a reconnect", async c
   assert.deepEqual(lists, [["ann", "bo"], ["ann", "cy"], ["ann"]]);
 });
 
-test("Older entries come oldest first, also through a reconnect, and a refusal rejects", async context => {
+test("Older entries come oldest first, also through a reconnect and a stream without its end, and a refusal rejects", async context => {
   const server = createServer(context);
   const board = roomsOf(server.connection).get("board", "a");
   const read = board.older({ before: 9, limit: 2 });
   await server.connection.start();
   (await server.accept()).send({ number: 8, value: "b" });
   server.lose();
+  const partial = await server.accept();
+  partial.send({ number: 8, value: "b" });
+  partial.end();
   const stream = await server.accept();
-  stream.send({ number: 8, value: "b" }, { number: 7, value: "a" });
-  stream.end();
+  stream.send({ number: 8, value: "b" }, { number: 7, value: "a" }, { end: true });
   assert.deepEqual([stream.args, await read], [["board", "a", 9, 2], [{ number: 7, value: "a" }, { number: 8, value: "b" }]]);
 
   const old = board.older();
-  (await server.accept()).end(unknownMethod("ClusterActors.Older"));
+  (await server.accept()).send({ error: refusal("No history.", "not-offered") });
   await assert.rejects(old, { code: "not-offered" });
   await assert.rejects(board.older({ limit: 0 }), { code: "invalid-argument" });
 });
@@ -382,7 +436,7 @@ test("A call that has only waited behind others names the page's queue, and one 
   const elapse = holdLongTimers(context);
   const server = createServer(context);
   const board = roomsOf(server.connection).get("board", "a");
-  await assert.rejects(board.call("Add", {}, { timeout: 1 }), { message: /the server was not available/ });
+  await assert.rejects(board.call("Add", {}, { timeout: 1 }), { message: /^The server is not available/ });
   await startWithRetry(server.connection);
   const ahead = Array.from({ length: 32 }, () => board.call("Add").catch(error => error.code));
   const queued = board.call("Add", {}, { timeout: 60000 });
@@ -390,7 +444,7 @@ test("A call that has only waited behind others names the page's queue, and one 
 
   elapse(60000);
 
-  await assert.rejects(queued, { code: "unavailable", mayHaveHappened: false, message: /^board.Add: it has waited in the page's queue/ });
+  await assert.rejects(queued, { code: "unavailable", mayHaveHappened: false, message: /in the page's queue/ });
   elapse(120000);
   assert.deepEqual(new Set(await Promise.all(ahead)), new Set(["outcome-unknown"]));
 });
@@ -409,7 +463,7 @@ test("The browser asks before it unloads a page with a pending call or command, 
     attempt.reply({});
     await call;
     assert.equal(raise("beforeunload"), asks);
-    (await server.call(1)).fail(`${proof}No. ()`);
+    (await server.call(1)).fail("Failed to invoke 'Pay' because user is unauthorized");
     await assert.rejects(refused);
     assert.equal(raise("beforeunload"), false);
   }

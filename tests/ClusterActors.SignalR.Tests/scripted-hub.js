@@ -37,6 +37,7 @@ function createServer(context, ...refusals) {
       const message = JSON.parse(text.slice(0, -1));
       if (message.protocol) receive({}, ...withHandshake.splice(0, 1));
       else if (message.target === "ClusterActors.User") queueMicrotask(() => nameUser(message));
+      else if (message.target === "ClusterActors.Hello") queueMicrotask(() => greet(message));
       else sent.push(message);
     },
   };
@@ -44,6 +45,12 @@ function createServer(context, ...refusals) {
   const nameUser = ({ target, invocationId }) => receive(users.hasNoTags
     ? { type: completion, invocationId, error: `Failed to invoke '${target}' due to an error on the server.` }
     : { type: streamItem, invocationId, item: `tag${++users.count}` });
+  const hello = { maxCalls: 64, maxCallBytes: null };
+  const greetings = { count: 0, error: undefined };
+  const greet = ({ invocationId }) => {
+    greetings.count++;
+    receive({ type: completion, invocationId, ...greetings.error ? { error: greetings.error } : { result: { userTag: `tag${++users.count}`, ...hello } } });
+  };
   const withHandshake = [];
   const receive = (...messages) => transport.onreceive(messages.map(message => `${JSON.stringify(message)}\x1e`).join(""));
   const connection = HubConnection.create(transport, NullLogger.instance, new JsonHubProtocol(), retryForever);
@@ -55,6 +62,8 @@ function createServer(context, ...refusals) {
     streams,
     refusals,
     users,
+    hello,
+    greetings,
     close: (error, allowReconnect) => receive({ type: 7, error, allowReconnect }),
     closeWithHandshake: (error, allowReconnect) => withHandshake.push({ type: 7, error, allowReconnect }),
     lose: () => transport.onclose(new Error("The connection was reset.")),

@@ -24,7 +24,7 @@ const notes = new Map<number, string | null>();
 let balance = -1;
 account.watch(view => { balance = view.balance; });
 account.follow((line, number) => notes.set(number, line.note), { last: 20, onErased: number => notes.delete(number) });
-await rejects(account.call("Balance", {}, { timeout: 1 }), /^unavailable false account\.Balance: the server was not available/);
+await rejects(account.call("Balance", {}, { timeout: 1 }), /^unavailable false The server is not available\./);
 await startWithRetry(connection);
 
 const reply: number = await account.call("Deposit", { amount: 5, note: "first" }, { optimistic: view => ({ ...view, balance: view.balance + 5 }) });
@@ -57,13 +57,13 @@ await rejects(rooms.get("account").call("Balance"), /^invalid-id false/);
 // @ts-expect-error: an id is a string
 await rejects((async () => rooms.get("account", 7))(), /must be a string, but its type is number/);
 // @ts-expect-error: the id is not listed
-await rejects(new Promise((_, onError) => rooms.get("lobby", "back").watch(() => { }, { onError })), /\(not-found\)$/);
+await rejects(new Promise((_, onError) => rooms.get("lobby", "back").watch(() => { }, { onError })), /^not-found undefined The room does not exist\.$/);
 // @ts-expect-error: the view is not offered
-await rejects(new Promise((_, onError) => rooms.get("cart").watch(() => { }, { onError })), /\(not-offered\)$/);
+await rejects(new Promise((_, onError) => rooms.get("cart").watch(() => { }, { onError })), /^not-offered/);
 // @ts-expect-error: the view has no such member
 account.watch(view => view.price);
 // @ts-expect-error: the history is not offered
-await rejects(new Promise((_, onError) => rooms.get("lobby", "main").follow(() => { }, { onError })), /\(not-offered\)$/);
+await rejects(new Promise((_, onError) => rooms.get("lobby", "main").follow(() => { }, { onError })), /^not-offered/);
 // @ts-expect-error: the option has another name
 account.follow(() => { }, { newest: 20 });
 // @ts-expect-error: the entry has no such member

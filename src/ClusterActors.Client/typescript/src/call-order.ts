@@ -4,7 +4,7 @@
 export type CallPhase = "waiting" | "sent" | "delaying";
 
 /**
- * Decides which call to a room may be sent. The hub runs a call that "follows" only if the one before it on the connection has had an outcome.
+ * Decides which call to a room may be sent. The hub runs a call that follows another only if that has had an outcome.
  * So calls take effect in their order, although several are in flight.
  */
 export class CallOrder<TCall extends { readonly phase: CallPhase }> {

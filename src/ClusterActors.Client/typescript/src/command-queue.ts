@@ -1,18 +1,15 @@
 import { CallOrder, type CallPhase } from "./call-order.ts";
-import { abortError, commandError, describe, outcomeUnknown, unserializable } from "./errors.ts";
+import { abortError, commandError, describe, errorOf, outcomeUnknown, unserializable } from "./errors.ts";
 import { type Login, type Logins, loginsOf } from "./logins.ts";
 import { type Monitor, monitorOf } from "./monitor.ts";
 import { perConnection } from "./per-connection.ts";
-import { type Failure, failureOf, isClosing, isUnreadable, withAdvice } from "./sentences.ts";
+import { type Failure, failureOf, isClosing, refusalBySignalR, withAdvice } from "./sentences.ts";
 import { delayAfter, type Timer } from "./timing.ts";
 import type { HubConnectionLike } from "./types.ts";
 import { holdUnload } from "./unload.ts";
-import { CallInvoker, commandKey } from "./wire.ts";
+import { callMethod, commandKey, errorInReply, type Hello, type HubError } from "./wire.ts";
 
 const maxCommandsInFlight = 32, maxCommands = 10000;
-
-// Further places are only for the first call of each room, so that the calls to a lost room cannot take them all. The hub has the same limit.
-const maxCallsInFlight = 64;
 
 // An unexpected exception may come from an instance that is stopping. One that keeps coming is a bug, and must not hold up the others.
 const maxFaults = 4;
@@ -44,8 +41,6 @@ interface Entry extends PreparedCommand {
   key?: string;
   /** Whether the last attempt was sent behind another call. */
   follows?: boolean;
-  /** Whether it was in flight when the server could not read a message. */
-  isSuspect?: boolean;
   lastError?: unknown;
   delay?: Timer;
   releaseUnload?: () => void;
@@ -75,20 +70,15 @@ class CommandQueue {
   readonly #connection: HubConnectionLike;
   readonly #monitor: Monitor;
   readonly #logins: Logins;
-  readonly #invoker: CallInvoker;
   readonly #commands = new Lane();
   readonly #busyRooms = new Set<Lane>();
   readonly #listener = () => this.#sendDue();
   #callsInFlight = 0;
 
-  // A call that is too large fails all calls of its connection. Those are then repeated one at a time, so that only it is given up.
-  #isSuspectInFlight = false;
-
   constructor(connection: HubConnectionLike) {
     this.#connection = connection;
     this.#monitor = monitorOf(connection);
     this.#logins = loginsOf(connection);
-    this.#invoker = new CallInvoker(connection);
   }
 
   /** Throws unless there is space for another command. */
@@ -128,9 +118,10 @@ class CommandQueue {
     if (this.#monitor.isEnded) return this.#failAll();
     this.#logins.current();
     this.#sendCommands();
+    const { hello } = this.#logins;
     for (const lane of this.#busyRooms) {
-      if (!this.#isConnected || this.#callsInFlight >= maxCallsInFlight) return;
-      this.#sendCalls(lane.order);
+      if (!hello || !this.#isConnected || this.#callsInFlight >= hello.maxCalls) return;
+      this.#sendCalls(lane.order, hello);
     }
   }
 
@@ -144,11 +135,15 @@ class CommandQueue {
     }
   }
 
-  #sendCalls(order: CallOrder<Entry>): void {
+  /** Half of the places are only for the first call of each room, so that the calls to a lost room cannot take them all. */
+  #sendCalls(order: CallOrder<Entry>, { maxCalls, maxCallBytes }: Hello): void {
     for (let next = order.next(); next; next = order.next()) {
       const { call, previous } = next;
-      const mayFollow = !previous?.isSuspect && this.#callsInFlight < maxCommandsInFlight;
-      if (call.login.tag === undefined || (previous && !mayFollow) || (call.isSuspect && this.#isSuspectInFlight)) return;
+      if (call.login.tag === undefined || (previous && this.#callsInFlight >= maxCalls / 2)) return;
+      if (maxCallBytes !== null && isLargerThan(maxCallBytes, call.args)) {
+        this.#fail(call, commandError("This is too large to send.", "too-large", call.doubts > 0));
+        continue;
+      }
       order.sent(call);
       call.follows = previous !== undefined;
       this.#send(call, () => this.#invokeCall(call));
@@ -157,40 +152,44 @@ class CommandQueue {
 
   /** Each attempt names the oldest call anew, so that the room refuses a late copy of one that the page has given up. */
   #invokeCall(call: Entry): Promise<unknown> {
-    const { isSuspect = false, follows = false } = call;
     call.onSend?.();
-    const reply = this.#invoker.invoke(call.args, keyOf(call), follows);
+    const reply = this.#connection.invoke!(callMethod, ...call.args, keyOf(call));
     const end = () => {
       this.#callsInFlight--;
-      if (isSuspect) this.#isSuspectInFlight = false;
       this.#monitor.changed();
     };
     this.#callsInFlight++;
-    this.#isSuspectInFlight ||= isSuspect;
     reply.then(end, end);
     return reply;
   }
 
   async #send(entry: Entry, invoke: () => Promise<unknown>): Promise<void> {
     if (Date.now() >= entry.deadline) return this.#giveUp(entry);
+    const isCall = entry.lane !== this.#commands;
     entry.phase = "sent";
     entry.attempts++;
     entry.doubts++;
     let hasFailedAtOnce: Promise<boolean> | undefined;
     try {
-      const reply = invoke();
-      hasFailedAtOnce = Promise.race([reply, undefined]).then(() => false, () => true);
-      entry.resolve(await reply);
-      this.#remove(entry);
+      const attempt = invoke();
+      hasFailedAtOnce = Promise.race([attempt, undefined]).then(() => false, () => true);
+      const reply = await attempt;
+      const error = isCall ? errorInReply(reply) : undefined;
+      if (!error) {
+        entry.resolve(reply);
+        return this.#remove(entry);
+      }
+      entry.phase = "delaying";
+      entry.lastError = errorOf(error);
+      this.#endUnlessRepeatable(entry, failureOfCall(error));
     } catch (error) {
       entry.phase = "delaying";
       entry.lastError = error;
-      entry.isSuspect ||= isUnreadable(error);
-      const failure = failureOf(error, this.#isConnected);
+      const failure = isCall ? failureOfCall(refusalBySignalR(error)) : failureOf(error, this.#isConnected);
       if (await isUnserializable(hasFailedAtOnce, error, entry.args)) this.#fail(entry, unserializable(entry.method, entry.doubts > 1, error));
       else this.#endUnlessRepeatable(entry, failure);
-      if (entry.lane.order.calls.has(entry)) this.#repeat(entry);
     }
+    if (entry.lane.order.calls.has(entry)) this.#repeat(entry);
   }
 
   #repeat(entry: Entry): void {
@@ -212,20 +211,36 @@ class CommandQueue {
     if (failure.hasProof) entry.doubts--;
     if (failure.kind === "refusal") {
       const mayHaveHappened = entry.doubts > 0 || failure.code === outcomeUnknown;
-      this.#fail(entry, commandError(withAdvice(failure.reason), failure.code, mayHaveHappened, entry.lastError));
+      const reason = entry.lane === this.#commands ? withAdvice(failure.reason) : failure.reason;
+      this.#fail(entry, commandError(reason, failure.code, mayHaveHappened, entry.lastError));
     } else if (failure.kind === "fault" && ++entry.faults >= maxFaults) {
       this.#giveUp(entry);
     }
   }
 
   #giveUp(entry: Entry): void {
+    const [message, code] = entry.lane === this.#commands ? this.#endOfCommand(entry) : this.#endOfCall(entry);
+    this.#fail(entry, commandError(message, code, entry.doubts > 0, entry.lastError));
+  }
+
+  #endOfCommand(entry: Entry): [message: string, code: string] {
     const { method, lastError } = entry;
     const reason = withAdvice(describe(lastError ?? "There was no result in time."));
-    const [message, code] = entry.doubts > 0 ? [`outcome unknown. ${reason}`, outcomeUnknown]
-      : entry.faults >= maxFaults ? [`the room has failed. ${reason}`, "failed"]
-      : this.#hasOnlyQueued(entry) ? ["it has waited in the page's queue behind earlier calls until its timeout. Nothing has changed.", "unavailable"]
-      : ["the server was not available. Nothing has changed.", "unavailable"];
-    this.#fail(entry, commandError(`${method}: ${message}`, code, entry.doubts > 0, lastError));
+    if (entry.doubts > 0) return [`${method}: outcome unknown. ${reason}`, outcomeUnknown];
+    if (entry.faults >= maxFaults) return [`${method}: the room has failed. ${reason}`, "failed"];
+    const cause = this.#hasOnlyQueued(entry) ? "it has waited in the page's queue behind earlier calls until its timeout" : "the server was not available";
+    return [`${method}: ${cause}. Nothing has changed.`, "unavailable"];
+  }
+
+  /** A page shows these messages to its user. */
+  #endOfCall(entry: Entry): [message: string, code: string | undefined] {
+    const refusal = this.#logins.greeting?.refusal;
+    const reason = entry.faults >= maxFaults ? describe(entry.lastError) : "The server has not confirmed this.";
+    if (entry.doubts > 0) return [`${reason} Check whether it has taken effect before you try again.`, outcomeUnknown];
+    if (entry.faults >= maxFaults) return [`${reason} Nothing has changed.`, "failed"];
+    if (refusal) return [refusal.message, refusal.code];
+    const cause = this.#hasOnlyQueued(entry) ? "This has waited too long in the page's queue, behind earlier calls" : "The server is not available";
+    return [`${cause}. Nothing has changed.`, "unavailable"];
   }
 
   /** Whether a command was never sent, although there has been a connection for it. */
@@ -235,9 +250,9 @@ class CommandQueue {
   }
 
   #failAll(): void {
-    const reason = this.#monitor.unusable?.message ?? "the page has closed the connection.";
+    const reason = this.#monitor.unusable?.message ?? "The page has closed the connection.";
     for (const entry of [this.#commands, ...this.#busyRooms].flatMap(lane => [...lane.order.calls]))
-      this.#fail(entry, commandError(`${entry.method}: ${reason}`, "closed", entry.doubts > 0));
+      this.#fail(entry, commandError(entry.lane === this.#commands ? `${entry.method}: ${reason}` : reason, "closed", entry.doubts > 0));
   }
 
   #fail(entry: Entry, error: unknown): void {
@@ -266,6 +281,23 @@ class CommandQueue {
 function keyOf({ lane, login, number }: Entry): string {
   const [oldest] = lane.order.calls;
   return commandKey(lane.name, login.tag!, number, oldest!.number);
+}
+
+function failureOfCall(error: HubError | undefined): Failure {
+  const hasProof = error?.mayHaveHappened === false;
+  if (error?.kind === "refused") return { kind: "refusal", hasProof, reason: error.message, code: error.code };
+  return { kind: !error || error.kind === "unavailable" ? "no outcome" : "fault", hasProof };
+}
+
+/** SignalR closes a connection at a message that is too large. A character has at most three bytes. */
+function isLargerThan(maxBytes: number, args: readonly unknown[]): boolean {
+  try {
+    const json = JSON.stringify(args);
+    return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
+  } catch {
+    // The attempt reports that.
+    return false;
+  }
 }
 
 /** SignalR serializes a call before invoke() returns, so its promise has failed by then. With a stateful reconnect, it does that later. */

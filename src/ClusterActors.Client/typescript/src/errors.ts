@@ -1,5 +1,6 @@
 // Creates the errors that a page gets. SignalR can also fail with a text, so nothing here relies on an Error.
 import type { CommandError, LiveError } from "./types.ts";
+import type { HubError } from "./wire.ts";
 
 export const outcomeUnknown = "outcome-unknown";
 
@@ -16,6 +17,12 @@ export function withCode<T>(error: T, code: string | undefined): T {
 
 export function commandError(message: string, code: string | undefined, mayHaveHappened: boolean, cause?: unknown): CommandError {
   return Object.assign(new Error(message, { cause }), { code, mayHaveHappened });
+}
+
+export type StreamError = LiveError & Pick<HubError, "first">;
+
+export function errorOf({ message, code, first }: HubError, cause?: unknown): StreamError {
+  return Object.assign(cause === undefined ? new Error(message) : new Error(message, { cause }), { code }, first !== undefined && { first });
 }
 
 export function unserializable(method: string, mayHaveHappened: boolean, cause: unknown): CommandError {

@@ -1,10 +1,9 @@
 // Gives each entry of a history once and in order.
 import { checkStreamArguments, guard, report } from "./callbacks.ts";
-import { isOtherHistory, otherHistoryError } from "./errors.ts";
-import { firstStoredEntry } from "./sentences.ts";
+import { isOtherHistory, otherHistoryError, type StreamError } from "./errors.ts";
 import { type Reader, Stream } from "./stream.ts";
 import type { FollowOptions, HubConnectionLike, LiveError } from "./types.ts";
-import { type Invocation, readHistoryItem } from "./wire.ts";
+import { historyStream, type Invocation, readHistoryItem, type RoomAddress } from "./wire.ts";
 
 // The number of entries that can wait for a slow callback.
 const maxBacklog = 1000;
@@ -23,11 +22,27 @@ export function follow<TValue = any>(
   connection: HubConnectionLike, method: string, args: readonly unknown[], onValue: (value: TValue, number: number) => void,
   options: FollowOptions<TValue> = {}): () => void {
   checkStreamArguments(connection, args, onValue);
+  return begin(connection, { invocation: [method, ...args], name: method, isOfRoom: false }, onValue, options);
+}
+
+export function followRoom(
+  connection: HubConnectionLike, room: RoomAddress, onValue: (value: any, number: number) => void, options: FollowOptions = {}): () => void {
+  return begin(connection, { invocation: historyStream(room), name: `${room.type}.follow`, isOfRoom: true }, onValue, options);
+}
+
+interface Source {
+  readonly invocation: Invocation;
+  readonly name: string;
+  readonly isOfRoom: boolean;
+}
+
+function begin<TValue>(
+  connection: HubConnectionLike, source: Source, onValue: (value: TValue, number: number) => void, options: FollowOptions<TValue>): () => void {
   const { after = 0, last } = options;
   if (!Number.isSafeInteger(after) || after < 0) throw new TypeError(`"after" must be a whole number from 0, but is ${JSON.stringify(after)}.`);
   if (last !== undefined && !(Number.isInteger(last) && last >= 1 && last <= maxEntries))
     throw new TypeError(`"last" must be a whole number from 1 to ${maxEntries}, but is ${JSON.stringify(last)}.`);
-  const follower = new Follower(connection, [method, ...args], onValue, { ...options, after });
+  const follower = new Follower(connection, source, onValue, { ...options, after });
   return () => follower.stop();
 }
 
@@ -42,6 +57,7 @@ interface Cursor {
 
 class Follower<TValue> implements Reader {
   readonly mayBeSilent = true;
+  readonly isOfRoom: boolean;
 
   readonly #invocation: Invocation;
   readonly #method: string;
@@ -57,9 +73,10 @@ class Follower<TValue> implements Reader {
   #isCalling = false;
   #isStopped = false;
 
-  constructor(connection: HubConnectionLike, invocation: Invocation, onValue: (value: TValue, number: number) => void, options: FollowOptions<TValue>) {
-    this.#invocation = invocation;
-    this.#method = invocation[0];
+  constructor(connection: HubConnectionLike, source: Source, onValue: (value: TValue, number: number) => void, options: FollowOptions<TValue>) {
+    this.isOfRoom = source.isOfRoom;
+    this.#invocation = source.invocation;
+    this.#method = source.name;
     this.#onValue = onValue;
     this.#options = options;
     const kept: Partial<Cursor> = options.cursor ?? {};
@@ -97,7 +114,7 @@ class Follower<TValue> implements Reader {
     this.#enqueue(() => onValue(value as TValue, number));
   }
 
-  recover(error: LiveError): boolean {
+  recover(error: StreamError): boolean {
     const { onTrimmed } = this.#options;
     if (isOtherHistory(error)) {
       if (!onTrimmed && !error.isSameRoom) return false;
@@ -106,7 +123,7 @@ class Follower<TValue> implements Reader {
       return true;
     }
 
-    const first = firstStoredEntry(error);
+    const { first } = error;
     if (first === undefined) return false;
 
     // The callback learns that the history has begun again.

@@ -128,6 +128,7 @@ export class LiveView {
   #createReader(): Reader {
     let view: unknown;
     return {
+      isOfRoom: true,
       open: () => {
         view = undefined;
         this.#hasPlainViews = false;

@@ -1,9 +1,10 @@
+import { Greeting } from "./greeting.ts";
 import { monitorOf } from "./monitor.ts";
 import { perConnection } from "./per-connection.ts";
 import { failureOf } from "./sentences.ts";
 import { delayAfter } from "./timing.ts";
 import type { HubConnectionLike } from "./types.ts";
-import { userStream } from "./wire.ts";
+import { type Hello, userStream } from "./wire.ts";
 
 /** The user of one connection. */
 export interface Login {
@@ -18,12 +19,29 @@ export class Logins {
   readonly #connection: HubConnectionLike;
   #login: Login = {};
   #isAsked = false;
+  #greeting: Greeting | undefined;
 
   constructor(connection: HubConnectionLike) {
     this.#connection = connection;
     connection.onreconnecting?.(() => { this.#isAsked = false; });
     connection.onclose?.(() => { this.#isAsked = false; });
     connection.onreconnected?.(() => void this.current());
+  }
+
+  /** The room hub's reply on the current connection. It is asked for if that is due. */
+  get hello(): Hello | undefined {
+    this.current();
+    return this.#isAsked ? this.#greeting?.hello : undefined;
+  }
+
+  get greeting(): Greeting | undefined {
+    return this.#greeting;
+  }
+
+  /** Notes that the connection leads to a room hub, whose hello names the user. */
+  expectRooms(): void {
+    this.#greeting = new Greeting(this.#connection);
+    this.#isAsked = false;
   }
 
   /**
@@ -49,8 +67,7 @@ export class Logins {
       if (login.tag === undefined) this.#isAsked = false;
       monitor.changed();
     };
-    this.#isAsked = true;
-    this.#connection.stream(...userStream).subscribe({
+    const askForTag = () => this.#connection.stream(...userStream).subscribe({
       next: answer,
       complete: () => answer(""),
 
@@ -61,6 +78,11 @@ export class Logins {
         else if (isConnected) setTimeout(askAgain, delayAfter(0));
       }),
     });
+    this.#isAsked = true;
+
+    // Commands also work on an instance that refuses the hello.
+    if (this.#greeting) this.#greeting.begin(tag => tag === undefined ? askForTag() : answer(tag));
+    else askForTag();
   }
 }
 

@@ -4,7 +4,7 @@ import { commandError, invalidArgument } from "./errors.ts";
 import { maxEntries } from "./follow.ts";
 import { Stream } from "./stream.ts";
 import type { HistoryEntry, HubConnectionLike, OlderOptions } from "./types.ts";
-import { olderStream, readHistoryItem, type RoomAddress } from "./wire.ts";
+import { isEnd, olderStream, readHistoryItem, type RoomAddress } from "./wire.ts";
 
 // As for a command, an unexpected exception that keeps coming is a bug.
 const maxFailedReads = 4;
@@ -23,15 +23,17 @@ export async function older(connection: HubConnectionLike, room: RoomAddress, op
   let resolve!: () => void, reject!: (error: unknown) => void;
   const ended = new Promise<void>((...ends) => { [resolve, reject] = ends; });
   const stream: Stream = new Stream(connection, name, {}, {
+    isOfRoom: true,
+    isBrief: true,
     open() {
       entries = [];
       return olderStream(room, before, limit);
     },
     receive(item) {
+      if (isEnd(item)) return resolve();
       const { number, value } = readHistoryItem(item, name);
       entries.push({ number, value });
     },
-    complete: resolve,
     fail(error) {
       const passes = error.code === "unavailable" || error.code === "overloaded";
       if (stream.condition.status === "refused" || (!passes && ++failures >= maxFailedReads)) reject(error);
@@ -39,7 +41,7 @@ export async function older(connection: HubConnectionLike, room: RoomAddress, op
     connectionFailed: ({ error, isRefusal }) => isRefusal && reject(error),
     abandon: reject,
   });
-  const timer = setTimeout(() => reject(commandError(`${name}: the server was not available.`, "unavailable", false, stream.condition.error)), timeout);
+  const timer = setTimeout(() => reject(commandError("The server is not available.", "unavailable", false, stream.condition.error)), timeout);
   const abort = () => reject(signal?.reason);
   try {
     signal?.addEventListener("abort", abort);

@@ -10,6 +10,7 @@ export function presence(
   const name = `${room.type}.presence`;
   const users = new Set<string>();
   const stream = new Stream(connection, name, options, {
+    isOfRoom: true,
     open() {
       users.clear();
       return presenceStream(room);

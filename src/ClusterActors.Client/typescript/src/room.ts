@@ -2,12 +2,12 @@
 import { prepareCommand } from "./command.ts";
 import { Lane, queueOf } from "./command-queue.ts";
 import { invalidArgument, withCode } from "./errors.ts";
-import { follow } from "./follow.ts";
+import { followRoom } from "./follow.ts";
 import { LiveView } from "./live-view.ts";
 import { older } from "./older.ts";
 import { presence } from "./presence.ts";
 import type { CallOptions, HubConnectionLike, RoomHistory, RoomPresence, RoomView } from "./types.ts";
-import { callArguments, historyStream, readCallReply, type RoomAddress } from "./wire.ts";
+import { callArguments, readCallReply, type RoomAddress } from "./wire.ts";
 
 /** The generated types of an application narrow this to what its server offers. */
 export interface Room extends RoomView<unknown>, RoomHistory<unknown>, RoomPresence {
@@ -22,11 +22,10 @@ function checked<T>(callback: T): T {
 export function createRoom(connection: HubConnectionLike, address: RoomAddress): Room {
   const view = new LiveView(connection, address);
   const lane = new Lane();
-  const [historyMethod, ...historyArguments] = historyStream(address);
   const room: Room = {
     watch: (onView, options = {}) => view.watch(checked(onView), options),
     view: { get: () => view.snapshot, subscribe: listener => view.subscribe(checked(listener)) },
-    follow: (onEntry, options) => follow(connection, historyMethod, historyArguments, checked(onEntry), options),
+    follow: (onEntry, options) => followRoom(connection, address, checked(onEntry), options),
     older: options => older(connection, address, options),
     presence: (onUsers, options) => presence(connection, address, checked(onUsers), options),
     async call(name, input = {}, options) {

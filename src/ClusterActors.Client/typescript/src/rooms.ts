@@ -3,6 +3,7 @@ import { checkConnection } from "./callbacks.ts";
 import { queueOf } from "./command-queue.ts";
 import { withConnectTimeout } from "./connect-timeout.ts";
 import { createCookieRenewal } from "./cookie-renewal.ts";
+import { loginsOf } from "./logins.ts";
 import { monitorOf } from "./monitor.ts";
 import { perConnection } from "./per-connection.ts";
 import { createRoom, type Room } from "./room.ts";
@@ -38,10 +39,11 @@ export function connectRooms<TRooms extends Record<keyof TRooms, OfferedRoom> = 
   const start = () => startWithRetry(connection, { onError, signal: closing.signal }).catch(() => {
     if (!closing.signal.aborted) timer = setTimeout(start, maxRetryWindow);
   });
+  const rooms = roomsOf<TRooms>(connection);
   if (unusable) monitor.end(unusable);
   else start();
   return {
-    ...roomsOf<TRooms>(connection),
+    ...rooms,
     connection,
     close() {
       closing.abort();
@@ -69,9 +71,15 @@ function buildConnection(Builder: new () => any, url: string, options: ConnectOp
   }
 }
 
-const clientOf = perConnection(connection => ({ get: createRoomCache(connection), status: createStatusStore(connection) }));
+const clientOf = perConnection(connection => {
+  loginsOf(connection).expectRooms();
+  return { get: createRoomCache(connection), status: createStatusStore(connection) };
+});
 
-/** Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`. */
+/**
+ * Like `connectRooms`, for a connection that you build and start yourself. You can call this before `start()`.
+ * On an instance that is older than the page, the rooms wait until the connection reaches another one.
+ */
 export function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRooms>(connection: HubConnectionLike): RoomClient<TRooms> {
   checkConnection(connection);
   return clientOf(connection) as unknown as RoomClient<TRooms>;

@@ -1,6 +1,7 @@
-// Turns the error messages of SignalR and of the server into facts. No other module reads the text of an error.
+// Turns the error messages of SignalR and of an application's own hubs into facts. No other module reads the text of an error.
 import { withCode } from "./errors.ts";
 import type { LiveError } from "./types.ts";
+import type { HubError } from "./wire.ts";
 
 const messageOf = (error: unknown): string => (error as Error | undefined)?.message ?? "";
 
@@ -25,7 +26,18 @@ export function markDenial(error: unknown): boolean {
   return status !== undefined;
 }
 
-// Streams
+// Room hubs send their errors as data, so any text there is SignalR's own.
+
+/** Returns the refusal for a method that SignalR has not run. */
+export function refusalBySignalR(error: unknown): HubError | undefined {
+  if (!/^Failed to invoke '/.test(messageOf(error))) return undefined;
+  const [code, message] = messageOf(error).endsWith(" because user is unauthorized")
+    ? ["forbidden", "You are not allowed to do this."]
+    : ["invalid-argument", "The server cannot read this request."];
+  return { kind: "refused", code, message, mayHaveHappened: false };
+}
+
+// Streams of own hubs
 
 /** SignalR has these words for an exception that the hub has not meant for its client. Any other error of the server is a refusal. */
 const isUnexpected = (error: unknown): boolean =>
@@ -35,20 +47,17 @@ const isUnexpected = (error: unknown): boolean =>
 const isUnknownMethod = (error: unknown): boolean =>
   /^Failed to invoke '[^']*' due to an error on the server\. HubException: Method does not exist\.$/.test(messageOf(error));
 
-/** Gives the error of a stream its code, with which the server ends the message. Returns whether it is a refusal, and not a passing failure. */
+const trimNotice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
+
+/** Gives the error of a stream the members of a `HubError` that its message has. Returns whether it is a refusal, and not a passing failure. */
 export function markStreamError(error: LiveError): { isRefusal: boolean } {
   const code = / \(([\w.-]{1,64})\)$/.exec(messageOf(error))?.[1] ?? (isUnknownMethod(error) ? "not-offered" : undefined);
-  withCode(error, code);
+  const first = Number(trimNotice.exec(messageOf(error))?.[1]);
+  withCode(first ? Object.assign(error, { first }) : error, code);
   return { isRefusal: !isUnexpected(error) && code !== "overloaded" };
 }
 
-/** Returns the number of the oldest stored entry, if an error says that the requested ones are gone. */
-export function firstStoredEntry(error: unknown): number | undefined {
-  const notice = /(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$/;
-  return Number(notice.exec(messageOf(error))?.[1]) || undefined;
-}
-
-// Commands
+// Commands of own hubs
 
 /** What the error of an attempt means for its command. `hasProof` tells that the attempt has changed nothing. */
 export type Failure =
@@ -69,7 +78,7 @@ const noOutcome: Failure = { kind: "no outcome", hasProof: false };
 const isNotInvoked = (error: Error): boolean => /^(Failed to invoke|The client attempted to invoke the streaming) '/.test(error.message);
 
 /** SignalR closes the connection with these words when it cannot read a message, such as one that is too large. A proxy has a status for that. */
-export const isUnreadable = (error: unknown): boolean => error instanceof Error
+const isUnreadable = (error: unknown): boolean => error instanceof Error
   && (/^Server returned an error on close: Connection closed with an error/.test(error.message) || (error as LiveError).statusCode === 413);
 
 /** SignalR fails in this way while its transport is closing. */

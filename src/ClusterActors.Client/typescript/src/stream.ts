@@ -1,11 +1,12 @@
 import { type Condition, live, reconnecting, refused } from "./condition.ts";
-import { isOtherHistory, withCode } from "./errors.ts";
+import { errorOf, isOtherHistory, withCode } from "./errors.ts";
+import { loginsOf } from "./logins.ts";
 import { type ConnectionFailure, type Monitor, type MonitoredStream, monitorOf } from "./monitor.ts";
-import { markStreamError } from "./sentences.ts";
+import { markStreamError, refusalBySignalR } from "./sentences.ts";
 import { listenToStatus } from "./status.ts";
 import { delayAfter, type Timer } from "./timing.ts";
 import type { HubConnectionLike, LiveError, StreamOptions } from "./types.ts";
-import type { Invocation } from "./wire.ts";
+import { errorInItem, type HubError, type Invocation } from "./wire.ts";
 
 // A stream that has lasted this long begins its retries with the shortest delay again.
 const stableTime = 5000;
@@ -25,6 +26,8 @@ export interface Reader {
   open(): Invocation;
   receive(item: unknown): void;
   fail(error: LiveError): void;
+  /** Whether it is a stream of a room hub, which waits for the hello and has its error as its last item. */
+  readonly isOfRoom?: boolean;
   /** Whether the stream is live without an item. */
   readonly mayBeSilent?: boolean;
   /** A reader that is full pauses the stream until it is idle. */
@@ -32,8 +35,8 @@ export interface Reader {
   isIdle?(): boolean;
   /** Returns true if it has handled the error, and the next stream can be opened immediately. */
   recover?(error: LiveError): boolean;
-  /** Takes the end of a stream that does not last. Such a stream is no part of the status. */
-  complete?(): void;
+  /** Whether the reader stops the stream when it has what it needs. Such a stream is no part of the status. */
+  readonly isBrief?: boolean;
   /** Replaces `fail` for the errors of the connection. */
   connectionFailed?(failure: ConnectionFailure): void;
   /** Called when the page has closed the connection for good. */
@@ -47,6 +50,8 @@ type Phase = "waiting" | "open" | "paused" | "delaying" | "stopped";
 interface Subscription {
   source?: { dispose(): void };
 }
+
+const conditionOf = (error: HubError, cause?: unknown): Condition => (error.kind === "refused" ? refused : reconnecting)(errorOf(error, cause));
 
 /** Keeps one stream open whenever there is a connection and its reader has room. */
 export class Stream implements MonitoredStream {
@@ -76,7 +81,7 @@ export class Stream implements MonitoredStream {
   }
 
   get isLasting(): boolean {
-    return !this.#reader.complete;
+    return !this.#reader.isBrief;
   }
 
   get isDelaying(): boolean {
@@ -93,6 +98,7 @@ export class Stream implements MonitoredStream {
   resume(): void {
     if (this.#phase === "paused" && this.#reader.isIdle?.()) this.#phase = "waiting";
     if (this.#phase !== "waiting" || this.#connection.state !== "Connected" || this.#reader.isFull?.()) return;
+    if (this.#reader.isOfRoom && !loginsOf(this.#connection).hello) return this.#awaitHello();
     this.#phase = "open";
     this.#timer = setTimeout(() => {
       this.#failures = 0;
@@ -122,6 +128,13 @@ export class Stream implements MonitoredStream {
     this.#monitor.changed();
   }
 
+  #awaitHello(): void {
+    const refusal = loginsOf(this.#connection).greeting?.lastingRefusal;
+    if (!refusal || refusal === this.condition.error) return;
+    this.#setCondition(refused(refusal));
+    queueMicrotask(() => this.#phase !== "stopped" && this.#reader.fail(refusal));
+  }
+
   #subscribe(): void {
     const subscription: Subscription = this.#subscription = {};
 
@@ -138,18 +151,25 @@ export class Stream implements MonitoredStream {
         next: item => whileOpen(() => this.#receive(item)),
         error: error => whileOpen(() => {
           subscription.source = undefined;
-          this.#end(markStreamError(error).isRefusal ? { status: "refused", error } : reconnecting(withCode(error, "failed")));
+          this.#end(this.#conditionAfter(error));
         }),
         complete: () => whileOpen(() => {
           subscription.source = undefined;
-          if (this.#reader.complete) this.#reader.complete();
-          else this.#end(reconnecting(new Error(`The server ended the stream of ${this.#name}.`)));
+          this.#end(reconnecting(new Error(this.#reader.isOfRoom ? "The server is not available." : `The server ended the stream of ${this.#name}.`)));
         }),
       });
     });
   }
 
+  #conditionAfter(error: LiveError): Condition {
+    if (!this.#reader.isOfRoom) return markStreamError(error).isRefusal ? { status: "refused", error } : reconnecting(withCode(error, "failed"));
+    const refusal = refusalBySignalR(error);
+    return refusal ? conditionOf(refusal, error) : reconnecting(withCode(error, "failed"));
+  }
+
   #receive(item: unknown): void {
+    const error = this.#reader.isOfRoom && errorInItem(item);
+    if (error) return this.#end(conditionOf(error));
     this.#mayAwaitAdmission = false;
     this.#reader.receive(item);
     this.#setCondition(live);

@@ -1,5 +1,4 @@
-// The hub's methods, their arguments, and the form of their replies and items. Their errors are in sentences.ts.
-import type { HubConnectionLike } from "./types.ts";
+// The hub's methods, their arguments, and the form of their replies and items. The errors of SignalR and of own hubs are in sentences.ts.
 import type { Version } from "./view-state.ts";
 
 /** The name of a hub method, and its arguments. */
@@ -19,19 +18,45 @@ export function renewalUrl(hubUrl: string): string {
   return url.href;
 }
 
+export const helloMethod = "ClusterActors.Hello";
+
+export interface Hello {
+  userTag: string;
+  /** The most calls that a connection may have in flight. */
+  maxCalls: number;
+  /** The most bytes that the JSON of `callArguments` may have. */
+  maxCallBytes: number | null;
+}
+
+/** Why a room hub has ended one attempt of a call, or a stream. */
+export interface HubError {
+  /** `refused` is final, and `unavailable` passes. Any other kind is a bug, unless the instance is stopping. */
+  kind: string;
+  code: string;
+  /** A page can show it to its user. */
+  message: string;
+  mayHaveHappened: boolean;
+  /** For the code `trimmed`, the number of the oldest stored entry. */
+  first?: number;
+}
+
 // Streams
 
-/** Replies with the user's tag, and lasts as long as the connection. A hub without rooms refuses it. */
+export const errorInItem = (item: unknown): HubError | undefined => (item as { error?: HubError } | null)?.error;
+
+/** For the commands of own hubs. Replies with the user's tag, and lasts as long as the connection. A hub without rooms refuses it. */
 export const userStream: Invocation = ["ClusterActors.User"];
 
-export const viewStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.WatchVersions", type, id, true];
+export const viewStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.Watch", type, id];
 
 /** Like the method of an application's own hub, this one takes the position as a further argument. */
 export const historyStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.Follow", type, id];
 
-/** Gives the newest entry first. */
+/** Gives the newest entry first. It is complete only after an item with `isEnd`. */
 export const olderStream = ({ type, id }: RoomAddress, before: number | null, limit: number): Invocation =>
   ["ClusterActors.Older", type, id, before, limit];
+
+export const isEnd = (item: unknown): boolean => (item as { end?: boolean } | null)?.end === true;
 
 export const presenceStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.Presence", type, id];
 
@@ -83,9 +108,14 @@ export function readHistoryItem(item: unknown, method: string): HistoryItem {
 
 // Commands and calls
 
-/** A key names the lane, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys. */
+/**
+ * A key names the lane, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
+ * A room hub runs a call if it is the oldest, or if the call with the previous number has had an outcome.
+ */
 export const commandKey = (lane: string, userTag: string, number: number, oldest: number): string =>
   `command(${lane}${userTag && `-user-${userTag}`},${number},${oldest})`;
+
+export const callMethod = "ClusterActors.Call";
 
 /** The arguments of a call to a room, before its key. */
 export const callArguments = ({ type, id }: RoomAddress, name: string, input: unknown): unknown[] => [type, id, name, input];
@@ -96,39 +126,6 @@ export interface CallReply {
   version: Version | undefined;
 }
 
-type RawReply = Versioned & { value: unknown; mayGoAlone?: boolean };
+export const readCallReply = (reply: unknown): CallReply => ({ value: (reply as CallReply).value, version: versionOf(reply as Versioned) });
 
-export const readCallReply = (reply: unknown): CallReply => ({ value: (reply as RawReply).value, version: versionOf(reply as RawReply) });
-
-// SignalR runs one invocation of a connection at a time, except those that upload a stream. This stream has no items.
-const emptyUpload = { subscribe: () => ({ dispose() {} }) };
-
-/** Invokes the calls to the rooms of one connection. */
-export class CallInvoker {
-  readonly #connection: HubConnectionLike;
-
-  // Whether this connection's hub takes one call at a time without an upload, which costs it less.
-  #mayGoAlone = false;
-  #isOneAlone = false;
-
-  constructor(connection: HubConnectionLike) {
-    this.#connection = connection;
-    connection.onreconnecting?.(() => { this.#mayGoAlone = false; });
-    connection.onclose?.(() => { this.#mayGoAlone = false; });
-  }
-
-  /** Returns SignalR's own promise, whose value is for `readCallReply`. A call that `follows` runs only if the one before it has had an outcome. */
-  invoke(args: readonly unknown[], key: string, follows: boolean): Promise<unknown> {
-    const isAlone = this.#mayGoAlone && !this.#isOneAlone;
-    const reply = isAlone
-      ? this.#connection.invoke!("ClusterActors.CallAlone", ...args, key, follows)
-      : this.#connection.invoke!("ClusterActors.CallInOrder", ...args, key, follows, emptyUpload);
-    const end = (result: RawReply | undefined) => {
-      if (isAlone) this.#isOneAlone = false;
-      if (result?.mayGoAlone) this.#mayGoAlone = true;
-    };
-    this.#isOneAlone ||= isAlone;
-    reply.then(end, () => end(undefined));
-    return reply;
-  }
-}
+export const errorInReply = (reply: unknown): HubError | undefined => (reply as Partial<HubError>).kind === undefined ? undefined : reply as HubError;
