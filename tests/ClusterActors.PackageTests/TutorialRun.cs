@@ -87,7 +87,7 @@ internal sealed class TutorialRun(string packages, string cache) : IDisposable
         await dashboard.HoldsAsync("document.querySelector('.errors')?.textContent.includes('auction/lamp')");
         await dashboard.PressAsync(".errors .name", "InvalidOperationException");
         await dashboard.HoldsAsync("/AuctionRoom.Handle.*AuctionRoom.cs:line/.test(document.querySelector('.errors pre')?.textContent)");
-        await bidder.HoldsAsync("document.querySelector('#error').textContent !== ''");
+        await bidder.HoldsAsync("document.querySelector('#error').textContent === 'An error has occurred on the server. Nothing has changed.'");
     }
 
     /// <summary>Renames a member in C#, starts the application, and expects the compiler's error at the line of the page.</summary>
