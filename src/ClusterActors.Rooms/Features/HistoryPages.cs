@@ -19,7 +19,7 @@ internal static class HistoryPages
     {
         for (var needed = 0L; ; needed *= 2)
         {
-            using var admission = await features.Feeds.AdmitAsync(room, cancellation, new MemoryNeed(needed, isUrgent)).ConfigureAwait(false);
+            using var admission = await features.Feeds.AdmitAsync(room, new MemoryNeed(needed, isUrgent), cancellation).ConfigureAwait(false);
             var reader = new HistoryReader(features.Context, features.Segments, room, user);
             if (await reader.TryReadAsync<T>(before, limit, TryHold, cancellation).ConfigureAwait(false) is { } page)
                 return page;

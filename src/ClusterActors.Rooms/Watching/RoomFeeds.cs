@@ -53,7 +53,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     /// <summary>Waits until there is memory for a read or the start of a watch, which stays set aside until the result is disposed of.</summary>
     /// <remarks>Every watch, every read of a history and every stream of a page reaches the memory guard through this method.</remarks>
     /// <exception cref="RoomException">The watch or read is refused.</exception>
-    public async ValueTask<IWatchAdmission?> AdmitAsync(RoomKey room, CancellationToken cancellation, MemoryNeed need = default)
+    public async ValueTask<IWatchAdmission?> AdmitAsync(RoomKey room, MemoryNeed need, CancellationToken cancellation)
     {
         if (guard?.Enter(need) is not { } admission)
             return null;
@@ -147,7 +147,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     {
         using var inResponse = ResponseScope.Current is { } response ? new ResponseScope.Watch(response, context.Clock, watcher) : null;
         using var onCancel = cancellation.UnsafeRegister(static watcher => ((Watcher)watcher!).Interrupt(), watcher);
-        using var admission = await AdmitAsync(room, cancellation).ConfigureAwait(false);
+        using var admission = await AdmitAsync(room, need: default, cancellation).ConfigureAwait(false);
 
         // The room ends the watches of its view when it is deleted, so those that remain save a read.
         if (context.Types.Find(room.Type) is { WatchOnlyIfExists: true } && !_watchers.ContainsKey(room)

@@ -2,7 +2,6 @@ using System.Text.Json;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Classes;
-using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
@@ -10,8 +9,7 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// <param name="Class">The room type.</param>
 /// <param name="Ids">Which of its rooms a page can name.</param>
 /// <param name="Get">Returns the room with an id.</param>
-/// <param name="Feeds">Admits the streams, and watches rights.</param>
-internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IRoomRef> Get, RoomFeeds Feeds)
+internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IRoomRef> Get)
 {
     public string Name => Class.Name;
 

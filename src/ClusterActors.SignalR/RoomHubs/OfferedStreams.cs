@@ -1,5 +1,7 @@
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Hosting;
 using Microsoft.AspNetCore.SignalR;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
@@ -11,7 +13,10 @@ internal static class OfferedStreams
     public static async ValueTask<IAsyncEnumerable<T>> StartStreamAsync<T>(
         this OfferedRoom offered, Offer offer, IRoomRef room, IAsyncEnumerable<T> items, HubCallerContext connection, IServiceProvider services)
     {
-        await offered.RequireAsync(room, RoomAccess.Read, connection.ConnectionAborted).ConfigureAwait(false);
+        // A page can order thousands of streams at once. A watch or a read later asks for the memory of its own items.
+        var feeds = services.GetRequiredService<RoomRuntime>().Features.Feeds;
+        using (await feeds.AdmitAsync(new RoomKey(offered.Name, room.Id), need: default, connection.ConnectionAborted).ConfigureAwait(false))
+            await offered.RequireAsync(room, RoomAccess.Read, connection.ConnectionAborted).ConfigureAwait(false);
         return new OfferPolicy(offer, connection, room.Id).Guard(items, services);
     }
 }

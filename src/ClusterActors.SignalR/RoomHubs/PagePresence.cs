@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Hosting;
 using ClusterActors.Rooms.Subscribers;
 using ClusterActors.SignalR.Connections;
 using ClusterActors.SignalR.Delivery;
@@ -20,7 +21,7 @@ internal sealed class PagePresence(HubCallerContext connection)
     {
         var joined = new TaskCompletionSource<PresenceLists.Stay>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var staying = StayAsync(room, WatchRight(offered, room, end.Token), services.GetRequiredService<PresenceLists>(), joined, end);
+        var staying = StayAsync(room, WatchRight(offered, room, services, end.Token), services.GetRequiredService<PresenceLists>(), joined, end);
         try
         {
             var stay = await joined.Task.WaitAsync(end.Token).ConfigureAwait(false);
@@ -47,13 +48,13 @@ internal sealed class PagePresence(HubCallerContext connection)
     }
 
     /// <summary>Returns a stream that has an item once the user may read the room, and throws if the user may not, or no longer.</summary>
-    private IAsyncEnumerable<object> WatchRight(OfferedRoom offered, IRoomRef room, CancellationToken cancellation)
+    private IAsyncEnumerable<object> WatchRight(OfferedRoom offered, IRoomRef room, IServiceProvider services, CancellationToken cancellation)
     {
         if (!offered.HasRules)
             return new[] { room }.ToAsyncEnumerable();
         var key = new RoomKey(offered.Name, room.Id);
         return RoomAudience.GroupOf(key) == room.Group
-            ? offered.Feeds.WatchRightAsync(key, connection.UserIdentifier, cancellation)
+            ? services.GetRequiredService<RoomRuntime>().Features.Feeds.WatchRightAsync(key, connection.UserIdentifier, cancellation)
             : throw new InvalidOperationException($"Cannot check the presence in {key}, because the application's IRoomRef hides the room's Id. Pass it on.");
     }
 

@@ -18,10 +18,9 @@ internal static class RoomExistence
         return room;
     }
 
-    /// <summary>Throws the refusal for a room that must exist and does not. A stream first waits for the memory guard.</summary>
+    /// <summary>Throws the refusal for a room that must exist and does not.</summary>
     public static async ValueTask RequireAsync(this OfferedRoom offered, IRoomRef room, RoomAccess access, CancellationToken cancellation)
     {
-        using var admission = access == RoomAccess.Read ? await offered.Feeds.AdmitAsync(new(offered.Name, room.Id), cancellation).ConfigureAwait(false) : null;
         if (offered.Ids.MustExist && !await room.ExistsAsync(cancellation).ConfigureAwait(false))
             throw ExistingRooms.Missing(offered.HasRules, access);
     }

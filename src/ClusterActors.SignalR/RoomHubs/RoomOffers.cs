@@ -1,6 +1,5 @@
 using ClusterActors.Rooms;
 using ClusterActors.Rooms.Classes;
-using ClusterActors.Rooms.Hosting;
 using ClusterActors.SignalR.Kestrel;
 using ClusterActors.SignalR.RoomHubs;
 using Microsoft.AspNetCore.Authorization;
@@ -44,7 +43,7 @@ public sealed class RoomOffers
         var name = typeof(TRoom).Name;
         var type = _services.GetServices<RoomClass>().FirstOrDefault(each => each.Type == typeof(TRoom))
             ?? throw new InvalidOperationException($"Cannot offer the room {name}, because it is not registered. Call builder.Services.AddRoom<{name}>().");
-        var room = new OfferedRoom(type, ids, _services.GetRequiredService<IRooms>().Get<TRoom>, _services.GetRequiredService<RoomRuntime>().Features.Feeds);
+        var room = new OfferedRoom(type, ids, _services.GetRequiredService<IRooms>().Get<TRoom>);
         return Rooms.TryAdd(type.Name, room)
             ? new RoomOffer(this, room)
             : throw new InvalidOperationException($"The room {name} is offered twice. List all of its calls after one Room<{name}>.");
