@@ -188,7 +188,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
         var isRestored = IsBehind() || (_passedTime != 0 && _passed >= Log.First
             && await ReadFromAsync(_passed, cancellation).ConfigureAwait(false) is [{ Time: not 0 } last, ..] && last.Time != _passedTime);
         if (isRestored)
-            throw Gap($"The history of {Room} was restored from a backup after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
+            throw Refusal($"The history of {Room} was restored from a backup after the reader has seen entry {_given}. It now begins at entry {Log.First}.");
 
         bool IsBehind() => _id == Log.Id && (Log.Last < _passed || Log.Revision < _revision);
     }
@@ -200,7 +200,7 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
             throw Deleted();
         if (_passed + 1 < Log.First)
         {
-            _passed = _given == 0 ? Log.First - 1 : throw Gap(Trimmed().Message);
+            _passed = _given == 0 ? Log.First - 1 : throw Trimmed();
             _passedTime = 0;
         }
     }
@@ -251,7 +251,5 @@ internal sealed class HistoryFollower<T, TItem> : HistoryReader
     private void Report(string problem) => Context.MonitorOrNull?.Failed(_type, Room.Id, "entry", problem);
 
     private RoomException Deleted() =>
-        Gap($"The history of {Room} was deleted, or the reader has entry {_given} from another one. It now begins at entry {Log.First}.");
-
-    private RoomException Gap(string reason) => new(RoomError.Refused, reason) { Code = "trimmed", FirstEntry = Log.First };
+        Refusal($"The history of {Room} was deleted, or the reader has entry {_given} from another one. It now begins at entry {Log.First}.");
 }

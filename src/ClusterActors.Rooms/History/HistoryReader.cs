@@ -56,7 +56,7 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         return entries;
     }
 
-    protected static RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed" };
+    protected RoomException Refusal(string reason) => new(RoomError.Refused, reason) { Code = "trimmed", FirstEntry = Log.First };
 
     protected RoomException Trimmed() => Refusal($"The history of {room} begins at entry {Log.First}. The earlier entries were trimmed.");
 
