@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using ClusterActors.RoomHubs;
 using Microsoft.AspNetCore.SignalR;
@@ -12,6 +13,7 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// and an invocation stops counting when it asks a client for a result. SignalR's own limit bounds the number of those that wait.
 /// </remarks>
 /// <param name="limit">The most invocations of one connection that run at a time.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class OwnInvocations(int limit)
 {
     /// <summary>The place of one invocation.</summary>
