@@ -29,10 +29,12 @@ internal sealed class ArgumentCheck(HubConnection connection)
         }
     }
 
+    /// <summary>The server closes the connection at a message with over 64 levels, and two of them enclose the arguments.</summary>
+    public const int MaxDepth = 62;
+
     private const string ProbeMethod = "ClusterActors.Probe";
 
-    // The server closes the connection at a message with over 64 levels, and two of them enclose the arguments.
-    private static readonly JsonWriterOptions ArgumentLimit = new() { MaxDepth = 62 };
+    private static readonly JsonWriterOptions ArgumentLimit = new() { MaxDepth = MaxDepth };
 
     // It has no options if the connection has another protocol.
     private volatile Probe? _sent;

@@ -7,7 +7,7 @@ namespace ClusterActors.SignalR.Client;
 internal abstract partial record AttemptFailure
 {
     /// <summary>Whether the server states that this attempt has changed nothing.</summary>
-    public bool HasProof { get; private init; }
+    public bool HasProof { get; init; }
 
     /// <summary>The connection is lost, or the room has given no result. The command is repeated until its timeout.</summary>
     public sealed record NoOutcome : AttemptFailure;
@@ -26,6 +26,8 @@ internal abstract partial record AttemptFailure
     /// <summary>Reads an error. It looks for SignalR's words only at the start, where those of the application cannot be.</summary>
     public static AttemptFailure Of(Exception failure)
     {
+        if (failure is AttemptException known)
+            return known.Failure;
         if (failure is not HubException { Message: var message })
             return new NoOutcome();
         var prefix = RefusalPrefix().Match(message);
@@ -62,4 +64,10 @@ internal abstract partial record AttemptFailure
     // The words of SignalR for a method that it has not run.
     [GeneratedRegex("^(Failed to invoke|The client attempted to invoke the streaming) '")]
     private static partial Regex NotInvoked();
+}
+
+/// <summary>Carries a failure whose meaning is known, so that its text is not read.</summary>
+internal sealed class AttemptException(AttemptFailure failure, string message, Exception? cause = null) : Exception(message, cause)
+{
+    public AttemptFailure Failure => failure;
 }

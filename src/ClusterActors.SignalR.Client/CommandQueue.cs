@@ -1,91 +1,28 @@
-using System.Globalization;
-
 namespace ClusterActors.SignalR.Client;
 
-/// <summary>Sends the commands of one connection in order, and repeats them until each has an outcome. Thread-safe.</summary>
-/// <remarks>
-/// A key names this queue, the user, the command's number, and the oldest command that still waits, so that a room can forget the earlier keys.
-/// No further command is sent while one is being repeated. live.js has the same rules.
-/// </remarks>
+/// <summary>Sends commands in the order of their lanes, and repeats them until each has an outcome. Thread-safe.</summary>
+/// <remarks>A connection has one queue for the commands to its own hub, and one for its calls to rooms. <c>command-queue.ts</c> has the same rules.</remarks>
 /// <param name="channel">The connection.</param>
-/// <param name="page">Names this queue in its keys: 32 random hexadecimal digits.</param>
 /// <param name="time">Measures the deadlines and the pauses.</param>
-internal sealed class CommandQueue(ICommandChannel channel, string page, TimeProvider time)
+internal sealed class CommandQueue(ICommandChannel channel, TimeProvider time)
 {
-    private enum Phase
-    {
-        Checking,
-        Waiting,
-        Sent,
-        Delaying,
-    }
-
-    private sealed class Command(string method, object?[] args, Type resultType, DateTimeOffset deadline)
-    {
-        public string Method => method;
-
-        public object?[] Args => args;
-
-        public Type ResultType => resultType;
-
-        /// <summary>On the clock of the day, which goes on while the machine sleeps.</summary>
-        public DateTimeOffset Deadline => deadline;
-
-        public TaskCompletionSource<object?> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>The tag of the user who has given it.</summary>
-        public required Task<string> User { get; init; }
-
-        public long Number { get; set; }
-
-        /// <summary>The number of the oldest command that was waiting at its first attempt.</summary>
-        public long? Oldest { get; set; }
-
-        public Phase Phase { get; set; }
-
-        public int Attempts { get; set; }
-
-        /// <summary>The attempts that are in flight, or have ended without a proof that they have changed nothing.</summary>
-        public int Doubts { get; set; }
-
-        public int Faults { get; set; }
-
-        public Exception? LastFailure { get; set; }
-
-        public void GiveUp(Exception? cause = null)
-        {
-            cause ??= LastFailure;
-            var reason = WithAdvice(cause?.Message ?? "There was no result in time.");
-            if (Doubts > 0)
-                Fail($"{method}: outcome unknown. {reason}", CommandException.OutcomeUnknown, mayHaveHappened: true, cause);
-            else if (Faults >= MaxFaults)
-                Fail($"{method}: the room has failed. {reason}", "failed", mayHaveHappened: false, cause);
-            else
-                Fail($"{method}: the server was not available. Nothing has changed.", "unavailable", mayHaveHappened: false, cause);
-        }
-
-        public void FailUnserializable(Exception cause) =>
-            Fail($"{method}: an argument cannot be serialized. {cause.Message}", "invalid-argument", mayHaveHappened: Doubts > 0, cause);
-
-        public void Fail(string message, string? code, bool mayHaveHappened, Exception? cause) =>
-            Result.TrySetException(new CommandException(message, cause) { Code = code, MayHaveHappened = mayHaveHappened });
-    }
-
-    private const int MaxInFlight = 32;
     private const int MaxWaiting = 10_000;
-
-    // An unexpected exception may come from an instance that is stopping. One that keeps coming is a bug, and must not hold up the others.
-    private const int MaxFaults = 4;
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromHours(12);
+    private static readonly AttemptFailure.Refusal OnlyQueued =
+        new("it has waited in the client's queue behind earlier calls until its timeout.", "unavailable");
 
     private readonly Lock _gate = new();
-    private readonly LinkedList<Command> _commands = [];
-    private long _lastNumber;
+    private readonly LinkedList<CommandLane> _busyLanes = [];
+    private int _waiting;
+    private int _inFlight;
     private bool _isSending;
 
-    public async Task<object?> RunAsync(string method, object?[] args, Type resultType, TimeSpan? timeout, CancellationToken cancel)
+    // When the queue has last stopped waiting for a connection. It is in the future during such a wait.
+    private DateTimeOffset _connectedAt;
+
+    public async Task<object?> RunAsync(CommandLane lane, string method, object?[] args, Type resultType, TimeSpan? timeout, CancellationToken cancel)
     {
         ArgumentException.ThrowIfNullOrEmpty(method);
         ArgumentNullException.ThrowIfNull(args);
@@ -97,42 +34,44 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         channel.ThrowIfDisposed();
 
         var command = new Command(method, [.. args], resultType, time.GetUtcNow() + limit) { User = channel.GetUserTagAsync() };
-        var place = Add(command);
+        var place = Add(lane, command);
         using var ended = new CancellationTokenSource();
         try
         {
-            using var timer = time.CreateTimer(_ => GiveUp(command), null, limit, Timeout.InfiniteTimeSpan);
+            using var timer = time.CreateTimer(_ => Expire(command), null, limit, Timeout.InfiniteTimeSpan);
             using var cancellation = cancel.Register(() => Cancel(command, cancel));
             _ = CheckAsync(command, ended.Token);
             return await command.Result.Task.ConfigureAwait(false);
         }
         finally
         {
-            lock (_gate)
-                _commands.Remove(place);
+            Remove(lane, place);
             await ended.CancelAsync().ConfigureAwait(false);
             Continue();
         }
     }
 
-    // SignalR names no cause for these two failures, unless detailed errors are on.
-    private static string WithAdvice(string reason)
-    {
-        if (reason.EndsWith(" due to an error on the server.", StringComparison.Ordinal))
-            return $"{reason} Check that the hub method takes these arguments, and then a string for the key.";
-        if (reason.EndsWith("Connection closed with an error.", StringComparison.Ordinal))
-            return $"{reason} Check that the arguments fit the hub's MaximumReceiveMessageSize, and see the server's log.";
-        return reason;
-    }
-
-    private LinkedListNode<Command> Add(Command command)
+    private LinkedListNode<Command> Add(CommandLane lane, Command command)
     {
         lock (_gate)
         {
-            if (_commands.Count >= MaxWaiting)
+            if (_waiting >= MaxWaiting)
                 throw new CommandException($"{MaxWaiting} commands are waiting, which is the limit. Await some of them first.") { Code = "too-many" };
-            command.Number = ++_lastNumber;
-            return _commands.AddLast(command);
+            _waiting++;
+            if (lane.Commands.Count == 0)
+                _busyLanes.AddLast(lane.Place);
+            return lane.Add(command);
+        }
+    }
+
+    private void Remove(CommandLane lane, LinkedListNode<Command> place)
+    {
+        lock (_gate)
+        {
+            _waiting--;
+            lane.Commands.Remove(place);
+            if (lane.Commands.Count == 0)
+                _busyLanes.Remove(lane.Place);
         }
     }
 
@@ -143,10 +82,20 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
             command.Result.TrySetException(new CommandCanceledException(mayHaveHappened: command.Doubts > 0, cancel));
     }
 
-    private void GiveUp(Command command, Exception? cause = null)
+    private void GiveUp(Command command, Exception cause)
     {
         lock (_gate)
             command.GiveUp(cause);
+    }
+
+    private void Expire(Command command)
+    {
+        var (isConnected, refusal) = (channel.IsConnected, channel.Refusal);
+        lock (_gate)
+        {
+            var hasOnlyQueued = command.HasNoFailure && isConnected && _connectedAt < command.Deadline;
+            command.GiveUp(obstacle: hasOnlyQueued ? OnlyQueued : refusal);
+        }
     }
 
     private async Task CheckAsync(Command command, CancellationToken ended)
@@ -161,7 +110,13 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
             GiveUp(command, failure);
         }
 
-        SetPhase(command, Phase.Waiting);
+        Release(command);
+    }
+
+    private void Release(Command command)
+    {
+        lock (_gate)
+            command.Phase = CommandPhase.Waiting;
         Continue();
     }
 
@@ -182,42 +137,51 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
     {
         while (true)
         {
-            Command? command;
+            (CommandLane Lane, Command Command) due;
             var isReady = channel.IsConnected;
+            var maxInFlight = channel.MaxInFlight;
+            var now = time.GetUtcNow();
             lock (_gate)
             {
-                command = NextDue();
-                _isSending = command is not null;
-                if (command is null)
+                var next = NextDue(maxInFlight);
+                _isSending = next is not null;
+                if (next is null)
                     return;
-                isReady &= command.User.IsCompleted;
-                if (isReady)
-                {
-                    command.Phase = Phase.Sent;
-                    command.Attempts++;
-                    command.Doubts++;
-                    command.Oldest ??= _commands.First!.Value.Number;
-                }
+                due = next.Value;
+                isReady &= due.Command.User.IsCompleted;
+                if (!isReady)
+                    _connectedAt = DateTimeOffset.MaxValue;
+                else if (now < due.Command.Deadline)
+                    BeginAttempt(due.Lane, due.Command);
             }
 
-            if (isReady)
-                _ = SendAsync(command);
+            if (!isReady)
+                await WaitForConnectionAsync(due.Command).ConfigureAwait(false);
+            else if (now < due.Command.Deadline)
+                _ = SendAsync(due.Lane, due.Command);
             else
-                await WaitForConnectionAsync(command).ConfigureAwait(false);
+                Expire(due.Command);
         }
     }
 
-    private Command? NextDue()
+    private (CommandLane Lane, Command Command)? NextDue(int maxInFlight)
     {
-        foreach (var command in _commands.Take(MaxInFlight).Where(command => !command.Result.Task.IsCompleted))
+        foreach (var lane in _busyLanes)
         {
-            if (command.Phase == Phase.Waiting)
-                return command;
-            if (command.Phase is Phase.Checking or Phase.Delaying || command.Attempts > 1)
-                break;
+            if (lane.NextDue(_inFlight, maxInFlight) is { } command)
+                return (lane, command);
         }
 
         return null;
+    }
+
+    private void BeginAttempt(CommandLane lane, Command command)
+    {
+        command.Phase = CommandPhase.Sent;
+        command.Attempts++;
+        command.Doubts++;
+        lane.NoteAttempt(command);
+        _inFlight++;
     }
 
     private async Task WaitForConnectionAsync(Command command)
@@ -231,62 +195,52 @@ internal sealed class CommandQueue(ICommandChannel channel, string page, TimePro
         {
             GiveUp(command, failure);
         }
+
+        lock (_gate)
+            _connectedAt = time.GetUtcNow();
     }
 
-    private async Task SendAsync(Command command)
+    private async Task SendAsync(CommandLane lane, Command command)
     {
+        object? result = null;
+        Exception? failure = null;
         try
         {
-            var giver = await command.User.ConfigureAwait(false) is { Length: > 0 } tag ? $"{page}-user-{tag}" : page;
-            object?[] args = [.. command.Args, string.Create(CultureInfo.InvariantCulture, $"command({giver},{command.Number},{command.Oldest})")];
-            if (time.GetUtcNow() >= command.Deadline)
-            {
-                command.Doubts--;
-                GiveUp(command);
-                return;
-            }
-
-            command.Result.TrySetResult(await channel.InvokeAsync(command.Method, command.ResultType, args).ConfigureAwait(false));
-            return;
+            object?[] args = [.. command.Args, lane.KeyOf(command, await command.User.ConfigureAwait(false))];
+            result = await channel.InvokeAsync(command.Method, command.ResultType, args).ConfigureAwait(false);
         }
-        catch (Exception failure)
+        catch (Exception thrown)
         {
-            command.LastFailure = failure;
-            EndUnlessRepeatable(command, failure);
+            failure = thrown;
         }
 
-        SetPhase(command, Phase.Delaying);
-        await Task.Delay(RetryForever.DelayAfter(command.Attempts - 1), time).ConfigureAwait(false);
-        SetPhase(command, Phase.Waiting);
-        Continue();
+        // Another room may wait for the place of this attempt. If that has ended its command, RunAsync continues the queue.
+        if (!EndAttempt(command, result, failure))
+            Continue();
+        if (failure is null)
+            return;
+
+        // A call behind another one waits for that, and needs no pause of its own.
+        if (command.Follows)
+            command.Attempts--;
+        else
+            await Task.Delay(RetryForever.DelayAfter(command.Attempts - 1), time).ConfigureAwait(false);
+        Release(command);
     }
 
-    private static void EndUnlessRepeatable(Command command, Exception failure)
-    {
-        if (failure is UnserializableException { InnerException: { } cause })
-        {
-            command.Doubts--;
-            command.FailUnserializable(cause);
-            return;
-        }
-
-        var attempt = AttemptFailure.Of(failure);
-        if (attempt.HasProof)
-            command.Doubts--;
-        switch (attempt)
-        {
-            case AttemptFailure.Refusal refusal:
-                command.Fail(WithAdvice(refusal.Reason), refusal.Code, command.Doubts > 0 || refusal.Code == CommandException.OutcomeUnknown, failure);
-                break;
-            case AttemptFailure.Fault when ++command.Faults >= MaxFaults:
-                command.GiveUp();
-                break;
-        }
-    }
-
-    private void SetPhase(Command command, Phase phase)
+    /// <summary>Returns whether the attempt has ended its command.</summary>
+    private bool EndAttempt(Command command, object? result, Exception? failure)
     {
         lock (_gate)
-            command.Phase = phase;
+        {
+            _inFlight--;
+            if (command.HasEnded)
+                return false;
+            if (failure is null)
+                return command.Result.TrySetResult(result);
+            command.Phase = CommandPhase.Delaying;
+            command.NoteFailure(failure);
+            return command.HasEnded;
+        }
     }
 }

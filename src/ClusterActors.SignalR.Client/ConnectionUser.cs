@@ -54,6 +54,14 @@ internal sealed class ConnectionUser
         return tag.Task;
     }
 
+    /// <summary>Returns a task that completes with the present connection; <see langword="null"/> until the server has named its user.</summary>
+    public Task? GetLifetime()
+    {
+        var tag = GetTagAsync();
+        lock (_gate)
+            return tag == _tag.Task && tag.IsCompleted && !_ended.IsCompleted ? _ended : null;
+    }
+
     private async Task AskAsync(TaskCompletionSource<string> tag)
     {
         string? answer;

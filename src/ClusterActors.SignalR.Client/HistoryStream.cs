@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.SignalR.Client;
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>Follows a history. Each stream continues after the last entry that has found room in the backlog.</summary>
-internal sealed partial class HistoryStream<T>(HubConnection connection, string method, object?[] args, LiveOptions options) : LiveStream(connection, options)
+internal sealed partial class HistoryStream<T>(StreamSource source, LiveOptions options) : LiveStream(source, options)
 {
     private sealed record JsonItem(long Number, JsonElement Kind, JsonElement Value, string? HistoryId, string? RoomTag);
 
@@ -44,6 +44,9 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
 
     protected override bool MayBeSilent => true;
 
+    public static IAsyncEnumerable<FollowedEntry<T>> EntriesOf(IAsyncEnumerable<FollowedChange<T>> changes) =>
+        changes.Where(change => change.Kind == FollowedChangeKind.Appended).Select(change => new FollowedEntry<T>(change.Number, change.Value!));
+
     public async IAsyncEnumerable<FollowedChange<T>> ReadAsync([EnumeratorCancellation] CancellationToken cancel)
     {
         await foreach (var item in ReadBacklogAsync(cancel).ConfigureAwait(false))
@@ -57,7 +60,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
             }
             catch (Exception failure)
             {
-                var problem = $"Entry {change.Number} of {method} does not fit {typeof(T).Name}, and is skipped. {failure.Message}";
+                var problem = $"Entry {change.Number} of {Source.Name} does not fit {typeof(T).Name}, and is skipped. {failure.Message}";
                 Options.OnError(new JsonException(problem, failure));
                 continue;
             }
@@ -69,12 +72,12 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
     // SignalR skips an item that does not fit its type, so JSON is read without one. Another protocol needs a second stream with the type.
     protected override async IAsyncEnumerable<object?> Open([EnumeratorCancellation] CancellationToken close)
     {
-        var untyped = _isJson ? Connection.StreamAsyncCore<object?>(method, [.. args, _after], close) : AsyncEnumerable.Empty<object?>();
+        var untyped = _isJson ? Source.Open([_after], close) : AsyncEnumerable.Empty<object?>();
         await foreach (var item in untyped.Select(JsonOf).TakeWhile(json => _isJson = json is not null).ConfigureAwait(false))
             yield return item;
         if (_isJson)
             yield break;
-        await foreach (var change in Connection.StreamAsyncCore<FollowedChange<T>>(method, [.. args, _after], close).ConfigureAwait(false))
+        await foreach (var change in Source.Connection.StreamAsyncCore<FollowedChange<T>>(Source.Method, [.. Source.Args, _after], close).ConfigureAwait(false))
             yield return change;
     }
 
@@ -119,7 +122,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
             return () => Options.OnError(failure);
         }
 
-        if (!long.TryParse(FirstEntry().Match(failure.Message).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var first))
+        if (FirstEntryOf(failure) is not { } first)
             return null;
 
         // The callback learns that the history has begun again.
@@ -141,6 +144,11 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         : Enum.TryParse<FollowedChangeKind>(kind.ToString(), ignoreCase: true, out var known) ? known
         : null;
 
+    private static long? FirstEntryOf(Exception failure) =>
+        failure is StreamException known ? known.FirstEntry
+        : long.TryParse(FirstEntry().Match(failure.Message).Groups[1].ValueSpan, CultureInfo.InvariantCulture, out var first) ? first
+        : null;
+
     [GeneratedRegex(@"(?:^| HubException: )The history .*begins at entry (\d+)\.(?: The earlier entries were trimmed\.)?(?: \(trimmed\))?$")]
     private static partial Regex FirstEntry();
 
@@ -150,7 +158,7 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         var isSameRoom = roomTag is not null && roomTag == _roomTag;
         var mayContinue = isSameRoom && _after <= 0 && Options.OnTrimmed is null;
         if (id != (_historyId ?? id) && !mayContinue)
-            throw new OtherHistoryException(method, isSameRoom);
+            throw new OtherHistoryException(Source.Name, isSameRoom);
         (_historyId, _roomTag) = (id, roomTag ?? _roomTag);
     }
 
@@ -159,11 +167,11 @@ internal sealed partial class HistoryStream<T>(HubConnection connection, string 
         FollowedChange<T> { Number: > 0 } typed => new(typed.Number, typed.Kind, typed.HistoryId, typed.RoomTag, () => typed.Value),
         JsonElement { ValueKind: JsonValueKind.Object } json when json.Deserialize<JsonItem>(JsonSerializerOptions.Web) is { Number: > 0 } parsed =>
             KindOf(parsed.Kind) is { } kind ? new(parsed.Number, kind, parsed.HistoryId, parsed.RoomTag, () => ValueOf(parsed)) : null,
-        _ => throw new InvalidDataException($"An item has no number. {method} must return the result of WatchHistoryAsync."),
+        _ => throw new InvalidDataException($"An item has no number. {Source.Name} must return the result of WatchHistoryAsync."),
     };
 
     private T? ValueOf(JsonItem item) =>
-        item.Value.ValueKind == JsonValueKind.Undefined ? default : ValueReader.Of<T>(Options.Json).Read<T>(JsonMarshal.GetRawUtf8Value(item.Value));
+        item.Value.ValueKind == JsonValueKind.Undefined ? default : ValueReader.Of<T>(Json).Read<T>(JsonMarshal.GetRawUtf8Value(item.Value));
 
     private Change? Take(object item)
     {

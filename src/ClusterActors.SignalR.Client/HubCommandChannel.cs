@@ -1,13 +1,14 @@
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
 
-/// <summary>Carries commands over a <see cref="HubConnection"/>.</summary>
+/// <summary>Carries the commands to an application's own hub over a <see cref="HubConnection"/>.</summary>
 internal sealed class HubCommandChannel(HubConnection connection) : ICommandChannel
 {
-    private static readonly ConditionalWeakTable<HubConnection, CommandQueue> Queues = [];
+    private sealed record Commands(CommandQueue Queue, HubLane Lane);
+
+    private static readonly ConditionalWeakTable<HubConnection, Commands> Queues = [];
 
     private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
     private readonly ConnectionUser _user = ConnectionUser.Of(connection);
@@ -15,12 +16,13 @@ internal sealed class HubCommandChannel(HubConnection connection) : ICommandChan
 
     public bool IsConnected => connection.State == HubConnectionState.Connected;
 
-    /// <summary>Returns the one queue of a connection.</summary>
-    public static CommandQueue QueueOf(HubConnection connection)
+    /// <summary>Runs a command in the one lane of its connection.</summary>
+    public static Task<object?> RunAsync(HubConnection connection, string method, object?[] args, Type resultType, TimeSpan? timeout, CancellationToken cancel)
     {
         ArgumentNullException.ThrowIfNull(connection);
-        return Queues.GetValue(
-            connection, key => new(new HubCommandChannel(key), RandomNumberGenerator.GetHexString(32, lowercase: true), TimeProvider.System));
+        RoomWire.UseMethod(connection, method);
+        var (queue, lane) = Queues.GetValue(connection, key => new(new(new HubCommandChannel(key), TimeProvider.System), new()));
+        return queue.RunAsync(lane, method, args, resultType, timeout, cancel);
     }
 
     public void ThrowIfDisposed() => _monitor.ThrowIfDisposed();

@@ -24,10 +24,10 @@ public static class HubConnectionCommandExtensions
     /// <exception cref="CommandCanceledException">The token was canceled.</exception>
     public static async Task<TResult> CommandAsync<TResult>(
         this HubConnection connection, string method, object?[] args, TimeSpan? timeout = null, CancellationToken cancel = default) =>
-        (TResult)(await HubCommandChannel.QueueOf(connection).RunAsync(method, args, typeof(TResult), timeout, cancel).ConfigureAwait(false))!;
+        (TResult)(await HubCommandChannel.RunAsync(connection, method, args, typeof(TResult), timeout, cancel).ConfigureAwait(false))!;
 
     /// <inheritdoc cref="CommandAsync{TResult}"/>
     public static Task CommandAsync(
         this HubConnection connection, string method, object?[] args, TimeSpan? timeout = null, CancellationToken cancel = default) =>
-        HubCommandChannel.QueueOf(connection).RunAsync(method, args, typeof(object), timeout, cancel);
+        HubCommandChannel.RunAsync(connection, method, args, typeof(object), timeout, cancel);
 }

@@ -65,7 +65,8 @@ public static class HubConnectionLiveExtensions
     public static async IAsyncEnumerable<TView> WatchAsync<TView>(
         this HubConnection connection, string method, object?[] args, LiveOptions? options = null, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        await foreach (var view in new ViewStream<TView>(connection, method, args, options ?? new()).ReadAsync(cancel).ConfigureAwait(false))
+        var stream = new ViewStream<TView>(StreamSource.Named(connection, method, args), options ?? new());
+        await foreach (var view in stream.ReadAsync(cancel).ConfigureAwait(false))
             yield return view;
     }
 
@@ -81,9 +82,7 @@ public static class HubConnectionLiveExtensions
     /// </remarks>
     public static IAsyncEnumerable<FollowedEntry<T>> FollowAsync<T>(
         this HubConnection connection, string method, object?[] args, LiveOptions? options = null, CancellationToken cancel = default) =>
-        connection.FollowChangesAsync<T>(method, args, options, cancel)
-            .Where(change => change.Kind == FollowedChangeKind.Appended)
-            .Select(change => new FollowedEntry<T>(change.Number, change.Value!));
+        HistoryStream<T>.EntriesOf(connection.FollowChangesAsync<T>(method, args, options, cancel));
 
     /// <summary>Works like <see cref="FollowAsync"/>, and also returns the entries that the room replaces or erases.</summary>
     /// <typeparam name="T">The type of the values.</typeparam>
@@ -96,7 +95,8 @@ public static class HubConnectionLiveExtensions
     public static async IAsyncEnumerable<FollowedChange<T>> FollowChangesAsync<T>(
         this HubConnection connection, string method, object?[] args, LiveOptions? options = null, [EnumeratorCancellation] CancellationToken cancel = default)
     {
-        await foreach (var change in new HistoryStream<T>(connection, method, args, options ?? new()).ReadAsync(cancel).ConfigureAwait(false))
+        var stream = new HistoryStream<T>(StreamSource.Named(connection, method, args), options ?? new());
+        await foreach (var change in stream.ReadAsync(cancel).ConfigureAwait(false))
             yield return change;
     }
 }

@@ -5,6 +5,12 @@ internal interface ICommandChannel
 {
     bool IsConnected { get; }
 
+    /// <summary>The attempts that may be in flight.</summary>
+    int MaxInFlight => 32;
+
+    /// <summary>Why the server of the present connection takes no commands, if it has said so.</summary>
+    AttemptFailure.Refusal? Refusal => null;
+
     void ThrowIfDisposed();
 
     /// <inheritdoc cref="ConnectionMonitor.PauseAsync"/>

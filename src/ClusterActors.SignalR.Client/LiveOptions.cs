@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ClusterActors.SignalR.Client;
 
-/// <summary>The options of the methods in <see cref="HubConnectionLiveExtensions"/>.</summary>
+/// <summary>The options of the streams of a <see cref="RemoteRoom"/>, and of the methods in <see cref="HubConnectionLiveExtensions"/>.</summary>
 public sealed class LiveOptions
 {
     /// <summary>Called for each failure, which includes a lost or refused connection. The default writes a line to standard error.</summary>
@@ -27,5 +27,14 @@ public sealed class LiveOptions
     public Action<long>? OnTrimmed { get; init; }
 
     /// <summary>Deserializes views, and entries that arrive as JSON. The default is <see cref="JsonSerializerOptions.Web"/> with fields.</summary>
-    public JsonSerializerOptions Json { get; init; } = new(JsonSerializerOptions.Web) { IncludeFields = true };
+    /// <remarks>A <see cref="RemoteRoom"/> uses its own options, unless you set or change these.</remarks>
+    public JsonSerializerOptions Json
+    {
+        get => ChosenJson ??= new(DefaultJson);
+        init => ChosenJson = value;
+    }
+
+    internal static JsonSerializerOptions DefaultJson { get; } = new(JsonSerializerOptions.Web) { IncludeFields = true };
+
+    internal JsonSerializerOptions? ChosenJson { get; private set; }
 }

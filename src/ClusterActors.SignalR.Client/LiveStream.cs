@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using System.Threading.Channels;
 using Microsoft.AspNetCore.SignalR;
-using Microsoft.AspNetCore.SignalR.Client;
 
 namespace ClusterActors.SignalR.Client;
 
@@ -12,7 +12,7 @@ namespace ClusterActors.SignalR.Client;
 /// SignalR buffers a stream without a limit. So a task takes each item as it arrives, and puts it into a backlog. When that is
 /// full, the stream is closed until the reader has caught up. The user's callbacks are in the backlog too, so they never overlap.
 /// </remarks>
-internal abstract partial class LiveStream(HubConnection connection, LiveOptions options)
+internal abstract partial class LiveStream(StreamSource source, LiveOptions options)
 {
     public const int MaxBacklog = 1000;
 
@@ -25,15 +25,17 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
     // An instance that has no capacity for a stream gets this pause in addition to the usual one.
     private static readonly TimeSpan OverloadDelay = TimeSpan.FromSeconds(1);
 
-    private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
+    private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(source.Connection);
     private readonly Channel<object> _backlog = Channel.CreateUnbounded<object>();
     private volatile LiveStatus _status = LiveStatus.Opening;
     private Exception? _lastReported;
     private bool _mayAwaitAdmission = true;
 
-    protected HubConnection Connection => connection;
+    protected StreamSource Source => source;
 
     protected LiveOptions Options => options;
+
+    protected JsonSerializerOptions Json => options.ChosenJson ?? source.Json;
 
     /// <summary>Whether a stream that works can have no item.</summary>
     protected virtual bool MayBeSilent => false;
@@ -61,6 +63,14 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
         }
     }
 
+    /// <summary>Called before each stream. The returned token replaces that stream immediately, or ends the pause after its failure.</summary>
+    protected virtual CancellationToken PrepareStream() => default;
+
+    /// <summary>Called when a stream has failed for a reason other than a lost connection.</summary>
+    protected virtual void NoteFailure()
+    {
+    }
+
     protected abstract IAsyncEnumerable<object?> Open(CancellationToken close);
 
     /// <summary>Handles an item of the stream. Returns false if the backlog has no room for it.</summary>
@@ -71,12 +81,15 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
 
     protected void Enqueue(object item) => _backlog.Writer.TryWrite(item);
 
-    private static bool IsForbidden(Exception? failure) => failure is HubException && failure.Message.EndsWith(" (forbidden)", StringComparison.Ordinal);
+    // An application's own hub ends its message with the code.
+    private static bool HasCode(Exception? failure, string code) =>
+        failure is StreamException known ? known.Code == code : failure is HubException && failure.Message.EndsWith($" ({code})", StringComparison.Ordinal);
 
-    private static bool IsOverloaded(Exception failure) => failure is HubException && failure.Message.EndsWith(" (overloaded)", StringComparison.Ordinal);
+    private static bool IsOverloaded(Exception failure) => HasCode(failure, "overloaded");
 
     private static LiveStatus StatusAfter(Exception failure) => failure switch
     {
+        StreamException known => new(known.IsRefusal ? LiveState.Refused : LiveState.Reconnecting, failure),
         HubException when !IsOverloaded(failure) && !UnintendedError().IsMatch(failure.Message) => new(LiveState.Refused, failure),
         HubException or InvalidDataException => new(LiveState.Reconnecting, failure),
 
@@ -120,35 +133,46 @@ internal abstract partial class LiveStream(HubConnection connection, LiveOptions
                 await _monitor.PauseAsync(stop).ConfigureAwait(false);
             }
 
+            using var round = CancellationTokenSource.CreateLinkedTokenSource(stop, PrepareStream());
             var openedAt = Stopwatch.GetTimestamp();
-            var failure = await StreamAsync(stop).ConfigureAwait(false);
+            var failure = await StreamAsync(round.Token).ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
+            if (round.IsCancellationRequested)
+                continue;
             if (Stopwatch.GetElapsedTime(openedAt) >= StableTime)
                 (failures, _mayAwaitAdmission) = (0, false);
 
-            if (failure is not null && Recover(failure) is { } callback)
-            {
-                // A busy history is trimmed again while the reader waits, so only a series of refusals is delayed.
-                Enqueue(callback);
-                await Task.Delay(failures++ < 3 ? TimeSpan.Zero : RetryForever.DelayAfter(0), stop).ConfigureAwait(false);
-            }
-            else if (_mayAwaitAdmission && IsForbidden(failure))
-            {
-                _mayAwaitAdmission = false;
-                if (_status.State == LiveState.Live)
-                    SetStatus(LiveStatus.Opening);
-                await Task.Delay(AdmissionDelay, stop).ConfigureAwait(false);
-            }
-            else if (failure is not null)
-            {
-                SetStatus(StatusAfter(failure));
-                Report(failure);
-                await Task.Delay(RetryForever.DelayAfter(failures++) + (IsOverloaded(failure) ? OverloadDelay : TimeSpan.Zero), stop).ConfigureAwait(false);
-            }
-
+            if (failure is not null)
+                await Task.Delay(HandleFailure(failure, ref failures), round.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stop.ThrowIfCancellationRequested();
             if (failure is null || _backlog.Reader.Count >= MaxBacklog)
                 await WaitForReaderAsync(stop).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Tells the reader of a stream's failure, and returns the pause before the next stream.</summary>
+    private TimeSpan HandleFailure(Exception failure, ref long failures)
+    {
+        if (Recover(failure) is { } callback)
+        {
+            // A busy history is trimmed again while the reader waits, so only a series of refusals is delayed.
+            Enqueue(callback);
+            return failures++ < 3 ? TimeSpan.Zero : RetryForever.DelayAfter(0);
+        }
+
+        if (_mayAwaitAdmission && HasCode(failure, "forbidden"))
+        {
+            _mayAwaitAdmission = false;
+            if (_status.State == LiveState.Live)
+                SetStatus(LiveStatus.Opening);
+            return AdmissionDelay;
+        }
+
+        SetStatus(StatusAfter(failure));
+        Report(failure);
+        if (_status.Error is not null)
+            NoteFailure();
+        return RetryForever.DelayAfter(failures++) + (IsOverloaded(failure) ? OverloadDelay : TimeSpan.Zero);
     }
 
     /// <summary>Reads one stream. Returns its failure, or null if it was closed because the backlog is full.</summary>

@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.SignalR.Client;
 
-/// <summary>The JSON of one stream's view. It applies JSON Patch (RFC 6902) with the extra operation <c>append</c>.</summary>
+/// <summary>The JSON of one stream's view. It applies JSON Patch (RFC 6902) with the extra operations <c>append</c> and <c>splice</c>.</summary>
 /// <remarks>An <c>add</c> to an object can name the member that follows in <c>before</c>.</remarks>
 internal sealed class ViewDocument
 {
@@ -23,8 +23,7 @@ internal sealed class ViewDocument
         {
             var op = operation.GetProperty("op").ToString();
             var path = operation.GetProperty("path").ToString();
-            var value = operation.TryGetProperty("value", out var given) ? given.Deserialize<JsonNode>() : null;
-            if (!TryApply(op, path, value, operation.TryGetProperty("before", out var next) ? next.GetString() : null))
+            if (!TryApply(op, path, operation))
                 throw new InvalidDataException($"The operation \"{op}\" at \"{path}\" does not fit the view.");
         }
     }
@@ -38,15 +37,26 @@ internal sealed class ViewDocument
 
     private static int IndexOf(string key) => int.TryParse(key, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : int.MaxValue;
 
-    private bool TryApply(string op, string path, JsonNode? value, string? before)
+    // The positions count UTF-16 code units.
+    private static string? Spliced(string text, JsonElement operation, string? value)
     {
+        var (at, remove) = (operation.GetProperty("at").GetInt32(), operation.GetProperty("remove").GetInt32());
+        return at + remove <= text.Length ? string.Concat(text.AsSpan(0, at), value, text.AsSpan(at + remove)) : null;
+    }
+
+    private bool TryApply(string op, string path, JsonElement operation)
+    {
+        var value = operation.TryGetProperty("value", out var given) ? given.Deserialize<JsonNode>() : null;
+        var before = operation.TryGetProperty("before", out var next) ? next.GetString() : null;
         string[] keys = [.. path.Split('/').Select(key => key.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal))];
         var parent = keys[..^1].Aggregate((JsonNode?)_root, ChildOf);
         var last = keys[^1];
-        if (op == "append" && ChildOf(parent, last) is JsonValue old && old.TryGetValue(out string? beginning))
+        if (op is "append" or "splice" && ChildOf(parent, last) is JsonValue old && old.TryGetValue(out string? text))
         {
+            value = op == "append" ? text + (string?)value : Spliced(text, operation, (string?)value);
+            if (value is null)
+                return false;
             op = "replace";
-            value = beginning + (string?)value;
         }
 
         var index = IndexOf(last);

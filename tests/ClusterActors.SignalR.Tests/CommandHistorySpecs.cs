@@ -1,14 +1,7 @@
-using System.Buffers;
-using System.IO.Pipelines;
-using System.Net;
-using System.Text;
 using System.Text.Json;
-using System.Threading.Channels;
 using ClusterActors.SignalR.Client;
+using ClusterActors.SignalR.Tests.Harness;
 using ClusterActors.TestSupport;
-using Microsoft.AspNetCore.Connections;
-using Microsoft.AspNetCore.SignalR.Client;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
@@ -21,55 +14,6 @@ public class CommandHistorySpecs
     private sealed record Attempt(int? Result, string? Error, string? Close, bool Lose, bool Abort);
 
     private sealed record Outcome(int? Result = null, bool? MayHaveHappened = null, string? Code = null, string? Message = null);
-
-    private sealed record Message(string? Protocol, string? Target, string? InvocationId, string[]? Arguments);
-
-    private sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
-
-    /// <summary>A server that the test plays. Each of its connections has another user.</summary>
-    private sealed class ScriptedServer(bool hasNoTags) : IConnectionFactory
-    {
-        private const char Separator = '\x1e';
-
-        private int _users;
-
-        public Channel<(Message Call, PipeWriter Output)> Calls { get; } = Channel.CreateUnbounded<(Message, PipeWriter)>();
-
-        public static void Send(PipeWriter output, object message)
-        {
-            lock (output)
-                _ = output.WriteAsync(Encoding.UTF8.GetBytes(JsonSerializer.Serialize(message, JsonSerializerOptions.Web) + Separator)).AsTask();
-        }
-
-        public ValueTask<ConnectionContext> ConnectAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
-        {
-            var (up, down) = (new Pipe(), new Pipe());
-            _ = ServeAsync(up.Reader, down.Writer);
-            return new(new DefaultConnectionContext { Transport = new DuplexPipe(down.Reader, up.Writer) });
-        }
-
-        private async Task ServeAsync(PipeReader input, PipeWriter output)
-        {
-            while (await input.ReadAsync() is { IsCompleted: false, Buffer: var buffer })
-            {
-                for (; buffer.PositionOf((byte)Separator) is { } end; buffer = buffer.Slice(buffer.GetPosition(1, end)))
-                    Receive(JsonSerializer.Deserialize<Message>(buffer.Slice(0, end).ToArray(), JsonSerializerOptions.Web)!, output);
-                input.AdvanceTo(buffer.Start, buffer.End);
-            }
-        }
-
-        private void Receive(Message message, PipeWriter output)
-        {
-            if (message.Protocol is not null)
-                Send(output, new { });
-            else if (message.Target == CommandUsers.Method && hasNoTags)
-                Send(output, new { type = 3, message.InvocationId, error = $"Failed to invoke '{message.Target}' due to an error on the server." });
-            else if (message.Target == CommandUsers.Method)
-                Send(output, new { type = 2, message.InvocationId, item = $"tag{Interlocked.Increment(ref _users)}" });
-            else if (message.Target is not null)
-                Calls.Writer.TryWrite((message, output));
-        }
-    }
 
     // They run together, because most of their time is the delay before a repeat.
     [Fact]
@@ -84,13 +28,31 @@ public class CommandHistorySpecs
         Assert.All(histories.Zip(outcomes), each => Assert.True(each.Second is null, $"{each.First.Name}: {each.Second}"));
     }
 
+    [Fact]
+    public async Task A_command_that_has_only_waited_behind_others_names_the_queue_and_one_without_a_connection_names_the_server()
+    {
+        var server = new ScriptedServer();
+        await using var connection = server.CreateConnection();
+        var soon = TimeSpan.FromMilliseconds(50);
+        var unconnected = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Pay", [], soon));
+        await connection.StartAsync();
+        for (var sent = 0; sent < 32; sent++)
+        {
+            _ = connection.CommandAsync("Pay", []);
+            await server.Calls.ReadAsync();
+        }
+
+        var queued = await Assert.ThrowsAsync<CommandException>(() => connection.CommandAsync("Pay", [], soon));
+
+        Assert.Equal("Pay: the server was not available. Nothing has changed.", unconnected.Message);
+        Assert.StartsWith("Pay: it has waited in the client's queue", queued.Message, StringComparison.Ordinal);
+        Assert.Equal(("unavailable", false), (queued.Code, queued.MayHaveHappened));
+    }
+
     private static async Task PlayAsync(History history)
     {
-        var server = new ScriptedServer(history.HasNoTags);
-        var builder = new HubConnectionBuilder().WithAutomaticReconnect([TimeSpan.Zero]);
-        builder.Services.AddSingleton<IConnectionFactory>(server).AddSingleton<EndPoint>(new IPEndPoint(IPAddress.Loopback, 0));
-        await using var connection = builder.Build();
-        connection.ServerTimeout = TimeSpan.FromHours(1);
+        var server = new ScriptedServer { HasNoTags = history.HasNoTags };
+        await using var connection = server.CreateConnection();
         using var cancel = new CancellationTokenSource();
         await connection.StartAsync();
 
@@ -98,18 +60,18 @@ public class CommandHistorySpecs
         HashSet<string> keys = [];
         foreach (var attempt in history.Attempts)
         {
-            var (call, output) = await server.Calls.Reader.ReadAsync();
-            keys.Add(call.Arguments![0]);
+            var call = await server.Calls.ReadAsync();
+            keys.Add(call.Arguments[0].ToString());
             if (attempt.Lose)
-                await output.CompleteAsync();
+                server.Lose();
             else if (attempt.Abort)
                 await cancel.CancelAsync();
             else if (attempt.Close is not null)
-                ScriptedServer.Send(output, new { type = 7, error = attempt.Close, allowReconnect = true });
+                server.Close(attempt.Close);
             else if (attempt.Error is not null)
-                ScriptedServer.Send(output, new { type = 3, call.InvocationId, attempt.Error });
+                call.Fail(attempt.Error);
             else
-                ScriptedServer.Send(output, new { type = 3, call.InvocationId, attempt.Result });
+                call.Complete(attempt.Result);
         }
 
         Assert.Equal(history.Outcome, await Record.ExceptionAsync(() => command) switch

@@ -15,13 +15,15 @@ internal sealed class Page : ICommandChannel
     private readonly World _world;
     private readonly string _name;
     private readonly CommandQueue _commands;
+    private readonly HubLane _lane;
     private string _nextUser;
 
     public Page(World world, int number)
     {
         _world = world;
         _name = $"page-{number}";
-        _commands = new CommandQueue(this, $"{number:x32}", new MachineClock(world.Scheduler, machine: null));
+        _commands = new CommandQueue(this, new MachineClock(world.Scheduler, machine: null));
+        _lane = new HubLane($"{number:x32}");
         User = _nextUser = world.Dice.Pick(Settings.Users);
         var watches = world.Settings.IsAboutAccess ? 0.8 : 0.4;
         if (world.Dice.Chance(watches))
@@ -55,7 +57,7 @@ internal sealed class Page : ICommandChannel
         WaitingCommands++;
         try
         {
-            var reply = (Answer)(await _commands.RunAsync(Connection.Method, [plan.Id], typeof(Answer), CommandTimeout, CancellationToken.None))!;
+            var reply = (Answer)(await _commands.RunAsync(_lane, Connection.Method, [plan.Id], typeof(Answer), CommandTimeout, CancellationToken.None))!;
             _world.Journal.Note($"{this} learns that {plan} has succeeded");
             _world.Ledger.NoteReply(instance: null, plan, reply);
             return true;
