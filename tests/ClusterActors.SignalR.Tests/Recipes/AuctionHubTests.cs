@@ -26,14 +26,13 @@ public sealed class AuctionHubTests(ShopApp app) : IClassFixture<ShopApp>
         await using var ann = await app.ConnectAsync();
         await using var bo = await app.ConnectAsync();
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        var seen = bo.WatchAsync<Auction>("ClusterActors.Watch", ["auction", "lamp"])
-            .FirstAsync(lot => lot.Price > 0, timeout.Token);
+        var seen = bo.GetRoom("auction", "lamp").WatchAsync<Auction>().FirstAsync(lot => lot.Price > 0, timeout.Token);
 
-        await ann.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new Bid("Ann", 120)]);
+        await ann.GetRoom("auction", "lamp").CallAsync("Bid", new Bid("Ann", 120));
 
         Assert.Equal(new Auction(120, "Ann"), await seen);
         var refusal = await Assert.ThrowsAsync<CommandException>(() =>
-            bo.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new Bid("Bo", 90)]));
+            bo.GetRoom("auction", "lamp").CallAsync("Bid", new Bid("Bo", 90)));
         Assert.Contains("Bid more than 120.", refusal.Message);
     }
 }

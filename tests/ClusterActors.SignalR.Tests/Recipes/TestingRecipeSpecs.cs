@@ -52,9 +52,10 @@ public sealed class TestingRecipeSpecs
         await using (connection)
         {
             await connection.StartAsync();
-            await connection.CommandAsync("ClusterActors.Call", ["auction", "lamp", "Bid", new global::Bid("Ann", 120)]);
+            var lamp = connection.GetRoom("auction", "lamp");
+            await lamp.CallAsync("Bid", new global::Bid("Ann", 120));
 
-            Assert.Equal(120, (await connection.WatchAsync<global::Auction>("ClusterActors.Watch", ["auction", "lamp"]).FirstAsync()).Price);
+            Assert.Equal(120, (await lamp.WatchAsync<global::Auction>().FirstAsync()).Price);
         }
     }
 
