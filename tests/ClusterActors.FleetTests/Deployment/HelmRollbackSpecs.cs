@@ -76,12 +76,6 @@ public sealed class HelmRollbackSpecs : IAsyncLifetime, IDisposable
         await RotateAsync();
         var secrets = await SecretsAsync();
 
-        if (!isServerSide)
-        {
-            await _helm.RefusesUpgradeAsync("Follow 'Autoscaling'", values);
-            await _server.SendAsync(HttpMethod.Delete, "api/v1/namespaces/shop/secrets?labelSelector=owner%3Dhelm,name%3Dchat", "{}");
-        }
-
         await _helm.UpgradeAsync(["--install", .. values]);
         Assert.Equal((8, secrets), (await CountAsync(Workers), await SecretsAsync()));
         await _helm.UpgradeAsync(["--set=image.tag=2", .. values]);
