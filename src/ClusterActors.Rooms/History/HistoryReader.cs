@@ -179,9 +179,13 @@ internal class HistoryReader(RoomContext context, SegmentStore segments, RoomKey
         var json = context.Types.Json;
         if (context.Node.Shapes is null || item.Class is null || json.EntryClasses.ContractsOf(item.Class) is not [var stored])
             return null;
-        var root = json.RootOf(stored.Type);
+        var (entry, root) = (RoomJson.Parse(item.Value!), json.RootOf(stored.Type));
+
+        // An entry from before its class had a base has no discriminator, and its shape has the name of that class.
+        if (entry is not JsonObject members || JsonParts.DerivedContract(members, json.Options.GetTypeInfo(root)).Type != stored.Type)
+            root = stored.Type;
         var read = json.Dialects.Read(item.Value!, root);
-        return JsonParts.ObjectsIn(RoomJson.Parse(item.Value!), read.Dialect.Options.GetTypeInfo(root)).Any(each => GetsDefault(each.Json, each.Contract))
+        return JsonParts.ObjectsIn(entry, read.Dialect.Options.GetTypeInfo(root)).Any(each => GetsDefault(each.Json, each.Contract))
             ? (ShapeRecord.Entry + root, Shape.LacksIn(read.Unknown))
             : null;
     }

@@ -50,6 +50,10 @@ public sealed partial class ShapeCheckSpecs
 
     private sealed record Charge(int Cents);
 
+    private abstract record Booking;
+
+    private sealed record Refund(int Cents) : Booking;
+
     private sealed record Get : IRoomQuery<string>;
 
     private sealed record Book : IRoomCall;
@@ -333,6 +337,23 @@ public sealed partial class ShapeCheckSpecs
         Assert.Equal(2, (await accepting.Runtime.Get<ShopRoom<Credit>>(Key.Id).ReadHistoryAsync<Charge>()).Count);
 
         static HistoryItem Item(string json) => new(1, Encoding.UTF8.GetBytes(json)) { Class = typeof(Charge).ToString() };
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\"$type\":\"Refund\",")]
+    public async Task An_entry_is_checked_alike_whether_or_not_its_class_had_a_base_when_it_was_stored(string discriminator)
+    {
+        await using var rooms = await StartAsync<ShopRoom<Credit>>();
+        await StoreAsync(RoomRecord.Empty with { History = HistoryLog.Empty.WithAppended([Item("\"cents\":7,\"note\":1"), Item("\"amount\":5")]) });
+        var room = rooms.Runtime.Get<ShopRoom<Credit>>(Key.Id);
+
+        Assert.Equal(new Refund(7), Assert.Single(await room.ReadHistoryAsync<Refund>(before: 2)).Value);
+        var failure = await Assert.ThrowsAsync<RoomException>(() => room.ReadHistoryAsync<Refund>());
+        await using var accepting = await StartAsync<ShopRoom<Credit>>(ChangeIn(failure.Message));
+        Assert.Equal(2, (await accepting.Runtime.Get<ShopRoom<Credit>>(Key.Id).ReadHistoryAsync<Refund>()).Count);
+
+        HistoryItem Item(string members) => new(1, Encoding.UTF8.GetBytes($"{{{discriminator}{members}}}")) { Class = typeof(Refund).ToString() };
     }
 
     [Fact]
