@@ -62,9 +62,12 @@ internal sealed class HubLane(string? name = null) : CommandLane(name)
 
 /// <summary>The calls to one offered room. <c>call-order.ts</c> has the same rules.</summary>
 /// <remarks>The hub runs a call only if it is the oldest, or the one before it has had an outcome. So several can be in flight, and keep their order.</remarks>
-internal sealed class RoomLane() : CommandLane(name: null)
+internal sealed class RoomLane(SharedRoom room) : CommandLane(name: null)
 {
     private long _lastSent;
+
+    /// <summary>Keeps the room in memory while a call that was given up is in flight. The next call would overtake that in a new lane.</summary>
+    public SharedRoom Room => room;
 
     public override Command? NextDue(int inFlight, int maxInFlight)
     {

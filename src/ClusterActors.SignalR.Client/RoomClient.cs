@@ -9,7 +9,9 @@ internal sealed class SharedRoom
     private readonly Lock _gate = new();
     private readonly HashSet<ViewProgress> _watches = [];
 
-    public RoomLane Lane { get; } = new();
+    public SharedRoom() => Lane = new(this);
+
+    public RoomLane Lane { get; }
 
     public ViewProgress[] GetWatches()
     {

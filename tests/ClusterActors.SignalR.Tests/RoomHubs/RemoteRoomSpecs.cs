@@ -221,6 +221,38 @@ public sealed class RemoteRoomSpecs(RemoteRoomSpecs.Site site) : IClassFixture<R
     }
 
     [Fact]
+    public async Task A_call_is_numbered_after_a_canceled_one_in_flight_although_the_program_keeps_no_room_object()
+    {
+        var server = new ScriptedServer();
+        await using var connection = server.CreateConnection();
+        await connection.StartAsync();
+        var room = new WeakReference(null);
+        var first = await CancelInFlightAsync();
+
+        await Eventually.HoldsAsync(IsCollected, () => "the room object is collected");
+
+        Assert.Equal(first.Replace(",1,1)", ",2,2)", StringComparison.Ordinal), await CancelInFlightAsync());
+
+        bool IsCollected()
+        {
+            GC.Collect();
+            return !room.IsAlive;
+        }
+
+        Task CallAsync(CancellationToken cancel) => ((RemoteRoom)(room.Target = connection.GetRoom("slate", _id))).CallAsync("Write", cancel: cancel);
+
+        async Task<string> CancelInFlightAsync()
+        {
+            using var cancel = new CancellationTokenSource();
+            var call = CallAsync(cancel.Token);
+            var key = (await server.Calls.ReadAsync(_limit.Token)).Arguments[^1].ToString();
+            await cancel.CancelAsync();
+            await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return key;
+        }
+    }
+
+    [Fact]
     public async Task A_program_that_names_the_hub_methods_works_but_not_on_a_connection_with_room_objects()
     {
         await using var byName = await site.ConnectAsync("ann");
