@@ -29,7 +29,8 @@ internal readonly record struct OfferPolicy(Offer Offer, HubCallerContext Connec
     }
 
     /// <summary>Returns a stream that ends with a refusal once the user no longer meets the policy. The policy has just been checked.</summary>
-    public IAsyncEnumerable<T> Guard<T>(IAsyncEnumerable<T> items, IServiceProvider services) => Offer.Policy is null ? items : ReadAsync(items, services);
+    public IAsyncEnumerable<T> Guard<T>(IAsyncEnumerable<T> items, IServiceProvider services) =>
+        Offer.Policy is null ? items : ReadAsync(items, services, checkedAt: services.GetRequiredService<TimeProvider>().GetTimestamp());
 
     // Any other item has the newest state, so it is a batch of its own.
     private static int BytesOf<T>(T item) => item is not HistoryChange<JsonElement> { Value: var value } ? MaxBatchBytes
@@ -37,10 +38,9 @@ internal readonly record struct OfferPolicy(Offer Offer, HubCallerContext Connec
 
     /// <summary>Takes the items that are ready, and only then checks the policy. So no item from after a user's removal passes an earlier check.</summary>
     private async IAsyncEnumerable<T> ReadAsync<T>(
-        IAsyncEnumerable<T> items, IServiceProvider services, [EnumeratorCancellation] CancellationToken cancellation = default)
+        IAsyncEnumerable<T> items, IServiceProvider services, long checkedAt, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var time = services.GetRequiredService<TimeProvider>();
-        var checkedAt = time.GetTimestamp();
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var source = items.GetAsyncEnumerator(end.Token);
         Task<bool>? next = null;

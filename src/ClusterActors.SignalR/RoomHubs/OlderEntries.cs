@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using System.Threading.RateLimiting;
 using ClusterActors.Rooms;
 
 namespace ClusterActors.SignalR.RoomHubs;
@@ -8,6 +9,18 @@ internal static class OlderEntries
 {
     // A page that does not read its stream holds only this many entries in memory.
     private const int BatchSize = 100;
+
+    /// <summary>Creates the limit on the entries that all reads of one connection hold. Its limit on streams bounds those that wait.</summary>
+    public static ConcurrencyLimiter NewLimit() => new(new() { PermitLimit = 4 * BatchSize, QueueLimit = int.MaxValue });
+
+    /// <summary>Begins a read when its connection has room for a batch, so that a page which stops reading cannot fill the memory.</summary>
+    public static async IAsyncEnumerable<T> InTurnAsync<T>(
+        IAsyncEnumerable<T> read, int limit, ConcurrencyLimiter ofConnection, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        using var turn = await ofConnection.AcquireAsync(Math.Min(limit, BatchSize), cancellation).ConfigureAwait(false);
+        await foreach (var entry in read.WithCancellation(cancellation).ConfigureAwait(false))
+            yield return entry;
+    }
 
     /// <summary>Gives the entries before a number, newest first. Fewer than the limit mean that the history has no older ones.</summary>
     public static async IAsyncEnumerable<HistoryChange<TEntry>> ReadAsync<TEntry>(

@@ -1,3 +1,4 @@
+using System.Threading.RateLimiting;
 using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.SignalR.RoomHubs;
@@ -6,12 +7,15 @@ namespace ClusterActors.SignalR.RoomHubs;
 internal sealed class PageConnection(RoomHubOptions options)
 {
     private volatile CommandUsers.TaggedUser? _user;
+    private ConcurrencyLimiter? _olderReads;
 
     public RoomHubOptions Options => options;
 
     public CallLanes Lanes { get; } = new();
 
     public VersionedWatches Watches { get; } = new();
+
+    public ConcurrencyLimiter OlderReads => LazyInitializer.EnsureInitialized(ref _olderReads, OlderEntries.NewLimit);
 
     public OwnInvocations Own { get; } = new(options.MaxOwnInvocations);
 

@@ -109,7 +109,8 @@ public partial class RoomHub : Hub
         var (room, _) = await AdmitAsync(services, offered, id, older).ConfigureAwait(false);
         InvalidInput.CheckRange(before ?? 0, min: 0, name: nameof(before));
         InvalidInput.CheckRange(limit, min: 1, HistoryReader.MaxLimit);
-        return await offered.StartStreamAsync(older, room, older.Read(room, before, limit, cancellation), Context, services).ConfigureAwait(false);
+        var read = await offered.StartStreamAsync(older, room, older.Read(room, before, limit, cancellation), Context, services).ConfigureAwait(false);
+        return OlderEntries.InTurnAsync(read, limit, Page.OlderReads, cancellation);
     }
 
     /// <summary>Serves the function <c>presence</c> of a page.</summary>
