@@ -18,6 +18,7 @@ internal sealed record RoomHubOptions(int MaxOwnInvocations, long? MaxCallBytes,
 
     // A message also has a key, a method's name and headers. A call also has the names of its type, room and call, which may be escaped.
     private const int EnvelopeBytes = 1024;
+    private const int MinEnvelopeBytes = 256;
     private const int NameBytes = 3072;
 
     private static readonly ConditionalWeakTable<HubOptions, RoomHubOptions> Applied = [];
@@ -44,8 +45,11 @@ internal sealed record RoomHubOptions(int MaxOwnInvocations, long? MaxCallBytes,
         if (options.MaximumReceiveMessageSize == DefaultMessageBytes)
             options.MaximumReceiveMessageSize = Math.Max(DefaultMessageBytes, (2 * rooms.MaxCallBytes) + NameBytes + EnvelopeBytes);
         options.AddFilter(new FilteredMethods.Innermost());
-        return new(own, options.MaximumReceiveMessageSize - EnvelopeBytes, options.EnableDetailedErrors ?? false);
+        return new(own, options.MaximumReceiveMessageSize is { } size ? CallBytesOf(size) : null, options.EnableDetailedErrors ?? false);
     }
+
+    /// <summary>A small limit leaves less space for headers, because it would otherwise leave none for the call.</summary>
+    private static long CallBytesOf(long messageBytes) => messageBytes - Math.Clamp(messageBytes / 8, MinEnvelopeBytes, EnvelopeBytes);
 
     /// <summary>Does what <c>AddHubOptions</c> does. Without that, SignalR reads only five of a hub's own options, which therefore stay.</summary>
     private static void Inherit<THub>(HubOptions<THub> options, IOptions<HubOptions> global)

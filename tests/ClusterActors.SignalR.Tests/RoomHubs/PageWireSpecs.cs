@@ -37,7 +37,7 @@ public sealed class PageWireSpecs(PageWireSpecs.Site site) : IClassFixture<PageW
             .AddSignalR(hubs => hubs.StatefulReconnectBufferSize = 1234)
             .AddHubOptions<StrictHub>(hub =>
             {
-                (hub.MaximumReceiveMessageSize, hub.EnableDetailedErrors) = (5000, true);
+                (hub.MaximumReceiveMessageSize, hub.EnableDetailedErrors) = (1024, true);
                 hub.AddFilter<Strict>();
             }),
         app =>
@@ -59,7 +59,7 @@ public sealed class PageWireSpecs(PageWireSpecs.Site site) : IClassFixture<PageW
 
     [Theory]
     [InlineData("/rooms", 134_144)]
-    [InlineData("/strict", 3976)]
+    [InlineData("/strict", 768)]
     public async Task The_hello_has_the_tag_and_the_limits_and_passes_no_filter(string path, int maxCallBytes)
     {
         await using var page = await site.ConnectAsync("ann", path);
