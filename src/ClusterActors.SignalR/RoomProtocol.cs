@@ -117,7 +117,7 @@ internal sealed class RoomProtocol(IHubProtocol inner, RoomProtocol.Factory shar
         var invocation = message as InvocationMessage;
         var page = invocation is { StreamIds: null or [] } ? Context?.Features.Get<PageConnection>() : null;
         var hasOutcome = page?.HasOutcome(invocation!.Target) ?? false;
-        _queue = hasOutcome ? null : page?.Own;
+        _queue = !hasOutcome ? page?.Own : invocation!.Target.Equals(PageWire.Call, StringComparison.OrdinalIgnoreCase) ? page!.Lanes.Arrivals : null;
         if (hasOutcome)
             CommandScope.Leave();
         else

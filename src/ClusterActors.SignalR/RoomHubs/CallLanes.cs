@@ -17,6 +17,9 @@ internal sealed class CallLanes
     private readonly Dictionary<string, (long Number, Task<bool> End)> _last = new(StringComparer.Ordinal);
     private int _inFlight;
 
+    /// <summary>Lets calls enter in the order of their arrival. After an asynchronous authorization, a page would otherwise repeat most of them.</summary>
+    public OwnInvocations Arrivals { get; } = new(limit: 1);
+
     /// <summary>Adds a call. Unless the result is <see langword="null"/>, call <see cref="Leave"/> after it.</summary>
     /// <param name="key">The key of the call. One without numbers has no order.</param>
     /// <param name="end">Completes with true if the call has an outcome.</param>

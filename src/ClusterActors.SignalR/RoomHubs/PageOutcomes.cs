@@ -64,7 +64,12 @@ internal sealed class PageOutcomes : IHubFilter
     {
         var key = call.HubMethodArguments[^1] as string;
         var end = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (page.Lanes.TryEnter(key, end.Task) is not { } turn)
+        var arrival = ((RoomHub)call.Hub).Place;
+        if (arrival is not null)
+            await arrival.Turn.ConfigureAwait(false);
+        var turn = page.Lanes.TryEnter(key, end.Task);
+        arrival?.Leave();
+        if (turn is null)
             return CallOutcome.Of(PageError.Unavailable);
         var calls = CommandScope.Current ?? CommandScope.Enter();
         var hasOutcome = false;

@@ -113,17 +113,40 @@ public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture
     }
 
     [Fact]
-    public async Task A_call_that_overtakes_another_in_its_authorization_does_not_run()
+    public async Task A_call_whose_authorization_ends_first_keeps_its_place()
+    {
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        var gate = site.Hold($"authorize {_id}");
+        var slow = await SendAsync(page, 1, "a");
+        var fast = await SendAsync(page, 2, "b");
+
+        gate.SetResult();
+
+        Assert.Equal(("a", "ab"), (ValueOf(await slow), ValueOf(await fast)));
+    }
+
+    [Fact]
+    public async Task A_call_whose_authorization_has_failed_holds_up_no_later_one()
+    {
+        await using var page = await PageWireSpecs.GreetAsync(site);
+        var gate = site.Hold($"authorize {_id}");
+        _ = await SendAsync(page, 1, "a");
+        var next = await SendAsync(page, 2, "b", oldest: 2);
+
+        gate.SetException(new InvalidOperationException("The database is down."));
+
+        Assert.Equal("b", ValueOf(await next));
+    }
+
+    [Fact]
+    public async Task A_call_behind_one_that_has_not_arrived_does_not_run()
     {
         await using var page = await PageWireSpecs.GreetAsync(site);
         await await SendAsync(page, 1, "a");
-        var gate = site.Hold($"authorize {_id}");
-        var slow = await SendAsync(page, 2, "b", oldest: 2);
 
         Assert.Equal(NotRun, PageWireSpecs.FactsOf(await await SendAsync(page, 3, "c", oldest: 2)));
 
-        gate.SetResult();
-        Assert.Equal(("ab", "abc"), (ValueOf(await slow), ValueOf(await await SendAsync(page, 3, "c", oldest: 3))));
+        Assert.Equal("ac", ValueOf(await await SendAsync(page, 3, "c", oldest: 3)));
     }
 
     [Fact]
