@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using ClusterActors.RoomHubs;
 using Microsoft.AspNetCore.SignalR;
@@ -13,27 +12,22 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// and an invocation stops counting when it asks a client for a result. SignalR's own limit bounds the number of those that wait.
 /// </remarks>
 /// <param name="limit">The most invocations of one connection that run at a time.</param>
-[SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle.")]
 internal sealed class OwnInvocations(int limit)
 {
     /// <summary>The place of one invocation.</summary>
-    public sealed class Place(SemaphoreSlim places)
+    /// <param name="queue">Its queue.</param>
+    /// <param name="waiter">Its entry among those that wait, unless a place was free.</param>
+    public sealed class Place(OwnInvocations queue, LinkedListNode<TaskCompletionSource>? waiter)
     {
         private int _isLeft;
 
-        public Task Turn { get; } = places.WaitAsync();
+        public Task Turn => waiter?.Value.Task ?? Task.CompletedTask;
 
         /// <summary>Only the first call has an effect. It may precede the turn.</summary>
         public void Leave()
         {
             if (Interlocked.Exchange(ref _isLeft, 1) == 0)
-                _ = ReleaseAsync();
-        }
-
-        private async Task ReleaseAsync()
-        {
-            await Turn.ConfigureAwait(false);
-            places.Release();
+                queue.Leave(waiter);
         }
     }
 
@@ -106,11 +100,18 @@ internal sealed class OwnInvocations(int limit)
 
     private static readonly ConcurrentDictionary<MethodInfo, bool> Streams = new();
 
-    private readonly SemaphoreSlim _places = new(limit);
-    private volatile Task _lastTurn = Task.CompletedTask;
+    private readonly LinkedList<TaskCompletionSource> _waiting = [];
+    private int _running;
 
     /// <summary>Completes when no invocation that has arrived waits any more.</summary>
-    public Task WhenAllStarted => _lastTurn;
+    public Task WhenAllStarted
+    {
+        get
+        {
+            lock (_waiting)
+                return Task.WhenAll(_waiting.Select(waiter => waiter.Task));
+        }
+    }
 
     /// <summary>Replaces SignalR's activator of hubs. With one of the application, invocations start in the order of their authorization.</summary>
     public static void AddTo(IServiceCollection services)
@@ -123,11 +124,32 @@ internal sealed class OwnInvocations(int limit)
     public ValueTask<object?> RunAsync(RoomHub hub, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next) =>
         Streams.GetOrAdd(call.HubMethod, ObservedStream.HasStream) ? next(call) : RunInTurnAsync(hub, call, next);
 
-    private Place Reserve()
+    public Place Reserve()
     {
-        var place = new Place(_places);
-        _lastTurn = place.Turn;
-        return place;
+        lock (_waiting)
+        {
+            if (_running == limit)
+                return new(this, _waiting.AddLast(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)));
+            _running++;
+            return new(this, waiter: null);
+        }
+    }
+
+    /// <summary>An invocation that SignalR has rejected leaves the list immediately, because SignalR's limit no longer counts it.</summary>
+    private void Leave(LinkedListNode<TaskCompletionSource>? waiter)
+    {
+        lock (_waiting)
+        {
+            if ((waiter?.List is null ? _waiting.First : waiter) is { } ended)
+            {
+                _waiting.Remove(ended);
+                ended.Value.SetResult();
+            }
+            else
+            {
+                _running--;
+            }
+        }
     }
 
     private async ValueTask<object?> RunInTurnAsync(RoomHub hub, HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using ClusterActors.RoomHubs;
 using ClusterActors.Rooms;
+using ClusterActors.SignalR.RoomHubs;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.SignalR;
@@ -67,6 +68,21 @@ public sealed class OwnMethodSpecs(OwnMethodSpecs.Site site) : IClassFixture<Own
         });
 
     private readonly Diary _diary = new();
+
+    [Fact]
+    public void One_that_is_rejected_while_it_waits_leaves_nothing_and_frees_no_place()
+    {
+        var queue = new OwnInvocations(limit: 1);
+        var running = queue.Reserve();
+
+        queue.Reserve().Leave();
+
+        Assert.True(queue.WhenAllStarted.IsCompleted);
+        var next = queue.Reserve();
+        Assert.False(next.Turn.IsCompleted || queue.WhenAllStarted.IsCompleted);
+        running.Leave();
+        Assert.True(next.Turn.IsCompleted);
+    }
 
     [Theory]
     [InlineData("/rooms", "waited, next")]
