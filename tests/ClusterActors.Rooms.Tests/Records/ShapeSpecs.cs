@@ -117,11 +117,11 @@ public class ShapeSpecs
     [InlineData(typeof(Shortened), "Editor Guest")]
     [InlineData(typeof(Relabeled), "")]
     public void An_enum_that_is_written_as_numbers_must_keep_them(Type later, string paths) =>
-        Assert.Equal(paths, PathsOf(Shape.Of(Json.Options.GetTypeInfo(later)).LacksOf(Shape.Of(Json.Options.GetTypeInfo(typeof(Role))))));
+        Assert.Equal(paths, PathsOf(Shape.Of(Json.Options.GetTypeInfo(later)).LacksOf(Shape.Of(Json.Options.GetTypeInfo<Role>()))));
 
     [Fact]
     public void Another_naming_policy_lacks_nothing() =>
-        Assert.Empty(Shape.Of(JsonWith(JsonNamingPolicy.SnakeCaseLower).Options.GetTypeInfo(typeof(Game))).LacksOf(ShapeOf(typeof(Game))));
+        Assert.Empty(Shape.Of(JsonWith(JsonNamingPolicy.SnakeCaseLower).Options.GetTypeInfo<Game>()).LacksOf(ShapeOf(typeof(Game))));
 
     [Fact]
     public void The_names_of_classes_and_the_order_of_members_do_not_count() => Assert.Equal(ShapeOf(typeof(Extended)).Id, ShapeOf(typeof(Reordered)).Id);
