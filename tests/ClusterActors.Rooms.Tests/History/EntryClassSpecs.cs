@@ -77,7 +77,7 @@ public class EntryClassSpecs
     [Fact]
     public async Task An_entry_of_a_removed_class_with_other_members_is_unreadable()
     {
-        await using var rooms = await StoreAsync("Shop.Refund", """{"percent":10}""");
+        await using var rooms = await StoreAsync("Shop.RemovedDiscount", """{"percent":10}""");
 
         var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.ReadHistoryAsync<Charge>());
 
