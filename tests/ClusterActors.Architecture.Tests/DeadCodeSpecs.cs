@@ -11,6 +11,9 @@ public class DeadCodeSpecs
 
         // Tests check these counts and states, which have no other sign.
         "Connection.get_IsOutputLow", "MembershipLimit.get_InUse", "WatchTable.get_Count",
+
+        // This reference only keeps an object from the garbage collector.
+        "RoomLane.get_Room",
     ];
 
     [Fact]
