@@ -80,7 +80,7 @@ public sealed class PageWireSpecs(PageWireSpecs.Site site) : IClassFixture<PageW
     }
 
     [Fact]
-    public async Task What_a_room_accepts_fits_through_the_hub_and_more_is_refused()
+    public async Task A_call_within_the_limit_of_its_room_fits_through_the_hub_and_a_larger_one_is_refused()
     {
         await using var page = await GreetAsync(site);
 
