@@ -211,6 +211,9 @@ internal sealed class HandlerHost
 /// <summary>The node leaves because a background service of its handler has failed or has called <c>StopApplication</c>.</summary>
 internal sealed class HandlerStoppedReason : CoordinatedShutdown.Reason
 {
+    /// <summary>The cause, for an operator.</summary>
+    public const string Why = "a background service of its handler has failed or has stopped the application";
+
     /// <inheritdoc/>
     public override int ExitCode => 1;
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Akka.Hosting;
 using ClusterActors.Backup.Hosting;
 using ClusterActors.Core.Hosting;
@@ -47,6 +48,8 @@ internal static class NodeFeatures
     }
 
     /// <summary>Starts a node. Expected failures are reported to its <see cref="Startup"/>.</summary>
+    /// <exception cref="StartupException">The node began to stop before all features had started.</exception>
+    /// <exception cref="StoreBrokenException">It did so because of its store.</exception>
     public static async Task StartAsync(NodeContext node, HandlerSource? handler)
     {
         node.Run(StartStage.Probes);
@@ -64,7 +67,24 @@ internal static class NodeFeatures
             return;
         }
 
-        foreach (var stage in Enum.GetValues<StartStage>().Where(stage => stage > StartStage.Files))
-            node.Run(stage);
+        try
+        {
+            foreach (var stage in Enum.GetValues<StartStage>().Where(stage => stage > StartStage.Files))
+                node.Run(stage);
+        }
+        catch (Exception) when (CoordinatedShutdown.Get(node.System).ShutdownReason is { } reason)
+        {
+            // The actors of earlier stages already run, and can stop the node. A later feature then fails only as a consequence.
+            throw node.Startup.Ready.Exception?.InnerException ?? CauseOf(reason);
+        }
     }
+
+    private static Exception CauseOf(CoordinatedShutdown.Reason reason) => reason switch
+    {
+        StoreBrokenReason broken => new StoreBrokenException(broken.Why),
+        ShapeRefusedReason refused => new StartupException(refused.Why),
+        ActorLostReason lost => new StartupException(lost.Why),
+        HandlerStoppedReason => new StartupException(HandlerStoppedReason.Why),
+        _ => new StartupException($"its actor system ended during the start ({reason.GetType().Name})"),
+    };
 }

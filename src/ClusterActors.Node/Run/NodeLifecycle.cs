@@ -111,7 +111,7 @@ internal static class NodeLifecycle
         _ when stop.IsCancellationRequested => new NodeExit.Graceful { Loss = StopProgress.Of(system).Loss },
         ShapeRefusedReason refused => new NodeExit.NotStarted(refused.Why),
         ActorLostReason lost => new NodeExit.Ended(lost.Why),
-        HandlerStoppedReason => new NodeExit.Ended("a background service of its handler has failed or has stopped the application"),
+        HandlerStoppedReason => new NodeExit.Ended(HandlerStoppedReason.Why),
         var reason => new NodeExit.Ended($"its actor system ended ({reason?.GetType().Name ?? "for no known reason"})"),
     };
 
