@@ -22,7 +22,7 @@ public sealed class AnnouncementSpecs
         var roles = Cluster.Get(await services.MemberAsync()).SelfRoles.ToHashSet();
 
         Assert.Superset(
-            new HashSet<string> { "fleet:leases", "fleet:activity", "fleet:room-reconnections", "fleet:room-connections", "fleet:room-store", "fleet:room-jobs" },
+            new HashSet<string> { "fleet:leases", "fleet:activity", "fleet:room-store" },
             roles);
         using var link = await FramePeer.OpenAsync(int.Parse(app.Configuration["ClusterActors:clustersPort"]!, CultureInfo.InvariantCulture));
         await services.GetRequiredService<IFleetStore>().GetAsync("key");

@@ -182,10 +182,6 @@ internal readonly record struct CallState(RequestKind Kind, bool IsQuery, long T
         if (reply.Status is RoomStatus.Retry or RoomStatus.InProgress or RoomStatus.Interrupted)
             return next.KeepTrying(reply, now);
 
-        // Version 0.16 refuses each attempt of this kind, whatever an earlier one has done. See ExistingRooms.
-        if (reply.Status == RoomStatus.Unknown && Kind == RequestKind.CallExisting)
-            return (next with { Phase = CallPhase.Ended, Unaccounted = Math.Max(Unaccounted - 1, 0) }, CallStep.Finish);
-
         // No further attempt would get a stored reply instead of these. The reply to another attempt can still arrive, however.
         var staysUnrecorded = reply is { Status: RoomStatus.Forgotten } or { IsDenial: true, IsRecorded: false };
         if (staysUnrecorded && Unaccounted > 1 && now - (DoubtedAt ?? now) < LateReplyMilliseconds)

@@ -275,8 +275,8 @@ internal abstract class PendingCall : IRoomReplyTarget
 
     private void Throw(RoomException failure)
     {
-        // No caller waits for a start. A call whose kind version 0.16 refuses is made again as a plain one.
-        if (_body is not StartRequest && (_body.Kind, failure.Error) is not (RequestKind.CallExisting, RoomError.Unknown))
+        // No caller waits for a start.
+        if (_body is not StartRequest)
             Owner.Monitor?.CallFailed(Room.Type, Room.Id, failure);
         SetException(failure);
     }

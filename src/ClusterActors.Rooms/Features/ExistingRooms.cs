@@ -44,12 +44,5 @@ internal static class ExistingRooms
             type.Found.Remove(room);
             throw;
         }
-        catch (RoomException failure) when (failure.Error == RoomError.Unknown)
-        {
-            // The room's worker may have version 0.16, which cannot decide.
-            return await StoreReads.ExistsAsync(context, room, cancellation).ConfigureAwait(false)
-                ? await send(new CallRequest(call)).ConfigureAwait(false)
-                : throw Missing(type, request);
-        }
     }
 }

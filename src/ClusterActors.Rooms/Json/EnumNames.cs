@@ -42,7 +42,7 @@ internal sealed class EnumNames(bool overridesAttributes) : JsonConverterFactory
 
     /// <summary>Whether a type has enums that its options write as numbers, and that can be stored as names instead.</summary>
     /// <remarks>
-    /// At the first name that it does not expect, version 0.16 reads all enums of the value as standard names, also those that declare a converter.
+    /// At the first name that it does not expect, version 0.17 reads all enums of the value as standard names, also those that declare a converter.
     /// It then saves them in that way. If one of them has numbers or another spelling, the others must therefore remain numbers. They also do
     /// beside a converter that may choose a class by an enum, because it writes that enum with these options, and reads it by hand.
     /// </remarks>

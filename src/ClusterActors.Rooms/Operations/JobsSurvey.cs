@@ -10,9 +10,6 @@ namespace ClusterActors.Rooms.Operations;
 /// </remarks>
 internal sealed record JobsSurvey(JobsRequest Request, IReadOnlyList<SurveyedWorker> Workers) : Survey
 {
-    /// <summary>An Akka.Cluster role that only version 0.16 reads. It sends no <see cref="JobsRequest"/> to a worker without it.</summary>
-    public const string Role = "fleet:room-jobs";
-
     public override IEnumerable<SurveyQuery> Open => Report is null or { Failure.Code: FailureCode.Unreachable }
         ? Enumerable.Range(0, Workers.Count)
             .Where(worker => worker > Reporter && Workers[worker].IsReachable)

@@ -5,7 +5,7 @@ namespace ClusterActors.Rooms.Records;
 /// <summary>What a room sends to the workers that follow its history. It is part of the wire format.</summary>
 /// <remarks>
 /// A history that has never been edited is sent as its bare <see cref="HistoryLog"/>. Any other is sent as this record.
-/// Version 0.16 sends and reads both forms.
+/// Version 0.17 sends and reads both forms.
 /// </remarks>
 /// <param name="Log">The log, without its limits and its garbage.</param>
 /// <param name="IsPartial">Whether edits are left out because of their size, so that a follower must read the room's record.</param>

@@ -30,7 +30,7 @@ internal readonly record struct Caller(CallerKind Kind, string? User)
 /// <summary>The caller and the key of a request of any kind.</summary>
 /// <remarks>
 /// It travels in one of two ways. A required envelope wraps its request as <see cref="RequestKind.Enveloped"/>. Any other follows its
-/// request in the codec's item. Version 0.16 sends and reads both.
+/// request in the codec's item. Version 0.17 sends and reads both.
 /// </remarks>
 /// <param name="Caller">The caller.</param>
 /// <param name="IsRequired">Whether the request must not run without the envelope.</param>

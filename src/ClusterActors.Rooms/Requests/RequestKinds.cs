@@ -32,8 +32,6 @@ internal enum RequestKind : byte
     UserDelete = 31,
     CheckReader = 32,
     Project = 35,
-
-    // Since version 0.17.
     CallExisting = 36,
 }
 
@@ -111,7 +109,7 @@ internal sealed class CallRequest(SerializedCall call) : HandlerRequest(call)
 
     public bool IsProbe => Name == Probe.Name;
 
-    /// <summary>Whether a room that does not exist refuses it. That is a kind of its own, so that version 0.16 does not run it.</summary>
+    /// <summary>Whether a room that does not exist refuses it. On the wire, that is a kind of its own.</summary>
     public bool MustExist { get; init; }
 
     public override RequestKind Kind => MustExist ? RequestKind.CallExisting : RequestKind.Call;

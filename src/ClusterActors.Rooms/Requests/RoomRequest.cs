@@ -28,10 +28,10 @@ internal sealed record RoomRequest(RoomKey Room, RequestBody Body, RoomCallId Id
     /// <summary>Whether an earlier attempt may have reached the room, or still may.</summary>
     public bool IsResend { get; init; }
 
-    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.16 sends and reads it.</summary>
+    /// <summary>Whether the caller of this resend understands <see cref="RoomReply.MarkType"/>. Version 0.17 sends and reads it.</summary>
     public bool CanRestart { get; init; }
 
-    /// <summary>Whether the caller needs the <see cref="RoomReply.Version"/>. Version 0.16 ignores it.</summary>
+    /// <summary>Whether the caller needs the <see cref="RoomReply.Version"/>.</summary>
     public bool WantsVersion { get; init; }
 
     /// <summary>The rooms that wait for this call, outermost first.</summary>

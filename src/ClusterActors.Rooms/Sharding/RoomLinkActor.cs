@@ -42,12 +42,6 @@ internal sealed class RoomLinkActor : UntypedActor
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "rooms";
 
-    /// <summary>An Akka.Cluster role that only version 0.16 reads. Without it, that version counts every call as possibly lost.</summary>
-    public const string Role = "fleet:room-reconnections";
-
-    /// <summary>An Akka.Cluster role that only version 0.16 reads. Without it, that version opens no connection for batches.</summary>
-    public const string ConnectionRole = "fleet:room-connections";
-
     // A worker that has gone counts as unreachable after fewer, and the membership reports that.
     private const int RefusalsOfLostWorker = 10;
 

@@ -22,7 +22,7 @@ internal sealed class StoreAgreementActor(RoomHosting hosting, StoppingHosts sto
     /// <summary>The actor's name, which is the same on all workers.</summary>
     public const string Name = "room-store-agreement";
 
-    /// <summary>The Akka.Cluster role of the workers that run this actor. Version 0.16 looks for it.</summary>
+    /// <summary>The Akka.Cluster role of the workers that run this actor. Version 0.17 looks for it.</summary>
     public const string Role = "fleet:room-store";
 
     private const string Query = "store?";

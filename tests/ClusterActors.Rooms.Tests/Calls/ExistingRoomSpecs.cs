@@ -1,6 +1,5 @@
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Primitives;
-using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Tests;
 
@@ -53,44 +52,5 @@ public class ExistingRoomSpecs
         Assert.Equal(("not-found", false, 0), (refusal.Code, refusal.MayHaveHappened, rooms.Store.Writes));
     }
 
-    [Fact]
-    public async Task A_room_on_version_0_16_is_called_while_it_exists_and_is_not_created()
-    {
-        await using var rooms = new RoomHarness(route: router => new Relay(request => router.Send(AsOnOldWorker(request))));
-        await rooms.Room.CallAsync(Increment);
-        await rooms.StopRoomsAsync();
-        Assert.Equal(2, await ExistingOf(rooms).CallOnceAsync(Increment, "first"));
-        await rooms.Room.DeleteAsync();
-        await rooms.StopRoomsAsync();
-
-        var refusal = await Assert.ThrowsAsync<RoomException>(() => ExistingOf(rooms).CallOnceAsync(Increment, "second"));
-
-        Assert.Equal(("not-found", false), (refusal.Code, await rooms.Room.ExistsAsync()));
-    }
-
-    [Fact]
-    public async Task A_call_whose_reply_is_lost_gets_it_after_its_room_has_moved_to_version_0_16()
-    {
-        await using var first = new RoomHarness();
-        await first.Room.CallAsync(Increment);
-        var attempts = 0;
-        await using var rooms = new RoomHarness(first.Store.Inner, route: router => new Relay(request =>
-        {
-            if (request.Body.Kind != RequestKind.CallExisting)
-                router.Send(request);
-            else if (Interlocked.Increment(ref attempts) > 1)
-                request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Unknown));
-            else
-                first.Router.Send(request with { ReplyTo = new Relay(reply: _ => request.ReplyTo!.OnReply(RoomReply.Of(request, RoomStatus.Interrupted))) });
-        }));
-
-        Assert.Equal(2, await ExistingOf(rooms).CallOnceAsync(Increment, "k"));
-        Assert.Equal((2, 2), (await rooms.Room.CallAsync(new Count()), attempts));
-    }
-
     private static RoomRef ExistingOf(RoomHarness rooms) => ((RoomRef)rooms.Room.As("ann")).OnlyIfExists();
-
-    private static RoomRequest AsOnOldWorker(RoomRequest request) => request.Body.Kind == RequestKind.CallExisting
-        ? request with { Body = new UnknownRequest(request.Body.Wire).In(request.Body.Envelope) }
-        : request;
 }

@@ -98,7 +98,6 @@ public class MarkSpecs
     [InlineData("publishes")]
     [InlineData("calls")]
     [InlineData("key")]
-    [InlineData("caller of 0.14")]
     public async Task Any_other_resent_call_stores_its_reply(string kind)
     {
         await using var caller = new RelayedCaller();
@@ -116,7 +115,7 @@ public class MarkSpecs
         _ = kind == "key" ? caller.Room.CallOnceAsync(step, "key") : caller.Room.CallAsync(step);
         await caller.RunAsync(caller.NextAttempt());
         var resend = caller.NextAttempt();
-        await caller.RunAsync(resend with { CanRestart = resend.CanRestart && kind != "caller of 0.14" });
+        await caller.RunAsync(resend);
         await caller.Host.StopRoomsAsync();
 
         var stored = await caller.RunAsync(resend);

@@ -331,7 +331,7 @@ public class StoredEnumSpecs
     }
 
     [Fact]
-    public async Task Numbers_stay_beside_an_enum_with_its_own_spelling_because_version_0_16_cannot_read_both()
+    public async Task Numbers_stay_beside_an_enum_with_its_own_spelling_because_version_0_17_cannot_read_both()
     {
         await using var room = TestRoom.Start<ShirtRoom>();
 
@@ -341,7 +341,7 @@ public class StoredEnumSpecs
     }
 
     [Fact]
-    public async Task Numbers_stay_beside_an_enum_that_declares_numbers_because_version_0_16_would_save_both_as_names()
+    public async Task Numbers_stay_beside_an_enum_that_declares_numbers_because_version_0_17_would_save_both_as_names()
     {
         await using var room = TestRoom.Start<MapRoom>();
 
