@@ -33,18 +33,8 @@ internal static class RequestAnswers
     };
 
     /// <summary>Answers a request if that needs none of the room's code. Only a <see cref="TurnRequest"/> can remain unanswered.</summary>
-    public static bool TryAnswer(RoomDispatcher room, RoomRequest request) => request.Body switch
-    {
-        CallRequest call => TryAnswerByKey(room, request) || (call.MustExist && TryRefuseIfMissing(room, request)),
-        OneWayRequest call => TryAnswerRepetition(room, request, call.Position),
-        JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || TryAnswerByKey(room, request),
-        SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
-        UnsubscribeRequest unsubscribe => TryAnswerUnsubscribed(room, request, unsubscribe.Subscription),
-        JobGivenUpRequest givenUp => JobAnswers.TryRefuseUnlessGivenUp(room, request, givenUp.Run),
-        UserDeleteRequest delete => TryAnswerDeletion(room, request, delete.Sender),
-        CheckReaderRequest => false,
-        _ => AnswerFromRecord(room, request),
-    };
+    public static bool TryAnswer(RoomDispatcher room, RoomRequest request) =>
+        request.Body is TurnRequest body ? TryAnswerWithoutTurn(room, request, body) : AnswerFromRecord(room, request);
 
     /// <summary>Returns the key for the <see cref="CrashGuard"/> if the fleet repeats a request by itself, and a run may have killed a process.</summary>
     public static string? SuspectKey(LoadedRoom room, RoomRequest request) => request.Body switch
@@ -67,6 +57,18 @@ internal static class RequestAnswers
         var reply = RoomReply.Of(request, RoomStatus.Failed, UnfinishedTurn.Problem) with { ErrorType = RoomReply.CrashType };
         room.Outbox.Answer(request, reply, changesRecord: true);
     }
+
+    private static bool TryAnswerWithoutTurn(RoomDispatcher room, RoomRequest request, TurnRequest body) => body switch
+    {
+        CallRequest call => TryAnswerByKey(room, request) || (call.MustExist && TryRefuseIfMissing(room, request)),
+        OneWayRequest call => TryAnswerRepetition(room, request, call.Position),
+        JobCallRequest call => JobAnswers.TryRefuse(room, request, call.Attempt) || TryAnswerByKey(room, request),
+        SubscribeRequest subscribe => TryAnswerSubscribed(room, request, subscribe.Subscription),
+        UnsubscribeRequest unsubscribe => TryAnswerUnsubscribed(room, request, unsubscribe.Subscription),
+        JobGivenUpRequest givenUp => JobAnswers.TryRefuseUnlessGivenUp(room, request, givenUp.Run),
+        UserDeleteRequest delete => TryAnswerDeletion(room, request, delete.Sender),
+        CheckReaderRequest => false,
+    };
 
     private static bool TryAnswerByKey(RoomDispatcher room, RoomRequest request)
     {
@@ -146,10 +148,8 @@ internal static class RequestAnswers
             case UnusableRequest unusable:
                 room.Refuse(request, RoomStatus.Failed, unusable.Problem);
                 break;
-            case KeepAliveRequest or UnknownRequest:
-                throw new UnreachableException($"The mailbox has admitted {request.Body.Name}.");
-            default:
-                throw new UnreachableException($"The request {request.Body.GetType().Name} has no answer.");
+            case KeepAliveRequest or UnknownRequest or TurnRequest:
+                throw new UnreachableException($"The request {request.Body.Name} has no answer in the record.");
         }
 
         return true;

@@ -16,7 +16,7 @@ internal sealed record SurveyedWorker(string Node, bool IsReachable = true, bool
 internal readonly record struct SurveyQuery(int Worker, bool ReadsStore);
 
 /// <summary>Decides which workers get an operator's request, and turns their reports into the reply. It sends nothing itself.</summary>
-internal abstract record Survey
+internal closed record Survey
 {
     /// <summary>How long a survey waits for a worker that has a room change something.</summary>
     protected static readonly TimeSpan WriteTimeout = RoomDeletion.Timeout + TimeSpan.FromSeconds(1);

@@ -12,7 +12,7 @@ internal readonly record struct IndexRange(long From, long Until);
 
 /// <summary>What an entry of the alarm index means. Only this file knows how its numbers encode that, which is part of the stored format.</summary>
 /// <remarks>Rules R12 to R17 in <c>src/ClusterActors.Rooms/RULES.md</c> describe the cases.</remarks>
-internal abstract record IndexEntry
+internal closed record IndexEntry
 {
     /// <summary>Has a scanner wake the room at a time.</summary>
     /// <param name="At">The time in Unix milliseconds.</param>

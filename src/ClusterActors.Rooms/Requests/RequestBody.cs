@@ -24,7 +24,7 @@ internal sealed record WireBody(RequestKind Kind, string Call, byte[] Payload, (
 
 /// <summary>What a <see cref="RoomRequest"/> asks for. It is immutable. <see cref="RequestKinds"/> has all cases.</summary>
 /// <remarks>A case derives from <see cref="TurnRequest"/> if it can run the room's code.</remarks>
-internal abstract class RequestBody
+internal closed class RequestBody
 {
     private WireBody? _wire;
 
@@ -67,7 +67,7 @@ internal abstract class RequestBody
 }
 
 /// <summary>A request that runs the room's code in a turn, unless <see cref="Dispatch.RequestAnswers"/> has answered it.</summary>
-internal abstract class TurnRequest : RequestBody
+internal closed class TurnRequest : RequestBody
 {
     /// <summary>Whether the room's code may refuse it. Otherwise a refusal has no recipient, and counts as a failure.</summary>
     public virtual bool CanBeRefused => true;
@@ -80,7 +80,7 @@ internal abstract class TurnRequest : RequestBody
 }
 
 /// <summary>A request that runs the handler of a call.</summary>
-internal abstract class HandlerRequest(SerializedCall call) : TurnRequest
+internal closed class HandlerRequest(SerializedCall call) : TurnRequest
 {
     public SerializedCall Call { get; } = call;
 

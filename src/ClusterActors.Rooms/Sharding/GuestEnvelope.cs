@@ -13,7 +13,7 @@ internal readonly record struct Incarnation(Address Address, long Uid)
 }
 
 /// <summary>A message between the <em>owner</em> of a room's shard, which lacks the room's type, and the <em>host</em> that runs the room as a guest.</summary>
-internal abstract record GuestMessage
+internal closed record GuestMessage
 {
     /// <summary>To the host: a request for a guest, which starts if it is not running.</summary>
     public sealed record Call(long Guest, RoutedRequest Request) : GuestMessage;
@@ -87,7 +87,7 @@ internal sealed record GuestEnvelope(long From, long To, GuestMessage Message) :
             GuestMessage.Recall recall => (Tag.Recall, recall.Guest),
             GuestMessage.Ended ended => (Tag.Ended, ended.Guest),
             GuestMessage.Renew renew => (Tag.Renew, renew.AskedAt.Ticks),
-            _ => (Tag.Granted, ((GuestMessage.Granted)Message).Until.Ticks),
+            GuestMessage.Granted granted => (Tag.Granted, granted.Until.Ticks),
         };
         using var bytes = new MemoryStream();
         using var output = new BinaryWriter(bytes);

@@ -142,6 +142,9 @@ internal sealed class GuestRoomsActor(GuestRoomsActor.Worker worker) : UntypedAc
                 else
                     owner.Sublease = new Sublease(worker, granted.Until);
                 break;
+            case GuestMessage.Ended or GuestMessage.Renew:
+                // These go to the owner.
+                break;
         }
     }
 

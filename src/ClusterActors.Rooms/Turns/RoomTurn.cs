@@ -438,29 +438,22 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     }
 
     /// <summary>Runs the room's code for a request that <see cref="Dispatch.RequestAnswers"/> has left unanswered.</summary>
-    private ValueTask<RoomReply> RunRequestAsync(TurnRequest body)
+    private ValueTask<RoomReply> RunRequestAsync(TurnRequest body) => body switch
     {
-        var request = Request!;
-        switch (body)
-        {
-            case HandlerRequest { Call: var call }:
-                // Only a caller in this process can use the reply's object.
-                int? maxShared = request.ReplyTo is PendingCall ? context.Options.MaxCallBytes : null;
-                return type.MethodsByName[call.Name].InvokeAsync(Room!, request, call, maxShared, _cancel);
-            case SubscribeRequest subscribe:
-                return ChangeSubscriptionAsync(subscribe.Subscription, begins: true, _cancel);
-            case UnsubscribeRequest unsubscribe:
-                return ChangeSubscriptionAsync(unsubscribe.Subscription, begins: false, _cancel);
-            case JobGivenUpRequest givenUp:
-                return SetJobAsideAsync(givenUp.Run, _cancel);
-            case UserDeleteRequest:
-                Deletes = true;
-                return new(RoomReply.Of(request, RoomStatus.Done));
-            case CheckReaderRequest:
-                return new(CheckReaderRequest.Reply(request, HistoryExtent.Of(Record.History)));
-            default:
-                throw new UnreachableException($"The request {body.GetType().Name} has no turn.");
-        }
+        // Only a caller in this process can use the reply's object.
+        HandlerRequest { Call: var call } => type.MethodsByName[call.Name].InvokeAsync(
+            Room!, Request!, call, maxShared: Request!.ReplyTo is PendingCall ? context.Options.MaxCallBytes : null, _cancel),
+        SubscribeRequest subscribe => ChangeSubscriptionAsync(subscribe.Subscription, begins: true, _cancel),
+        UnsubscribeRequest unsubscribe => ChangeSubscriptionAsync(unsubscribe.Subscription, begins: false, _cancel),
+        JobGivenUpRequest givenUp => SetJobAsideAsync(givenUp.Run, _cancel),
+        UserDeleteRequest => new(DeleteForUser()),
+        CheckReaderRequest => new(CheckReaderRequest.Reply(Request!, HistoryExtent.Of(Record.History))),
+    };
+
+    private RoomReply DeleteForUser()
+    {
+        Deletes = true;
+        return RoomReply.Of(Request!, RoomStatus.Done);
     }
 
     /// <summary>Sets a job aside that was given up, and tells the room's code.</summary>
