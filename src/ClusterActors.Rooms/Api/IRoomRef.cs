@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterActors.Actors.Worker;
 
 namespace ClusterActors.Rooms;
@@ -123,9 +124,29 @@ public interface IRoomRef
     /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
     IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default);
 
-    /// <summary>Like <see cref="WatchAsync"/>, as a snapshot and then patches. Return it from a hub method.</summary>
-    /// <inheritdoc cref="WatchAsync"/>
+    /// <summary>Like <see cref="WatchAsync{TView}(string, CancellationToken)"/>, as a snapshot and then patches. Return it from a hub method.</summary>
+    /// <inheritdoc cref="WatchAsync{TView}(string, CancellationToken)"/>
     IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default);
+
+    /// <summary>Gives the result of a query, and then each one that differs. The room runs the query again after a change that can affect it.</summary>
+    /// <remarks>
+    /// It pauses and ends like the watch of a view. Access rules must allow both <see cref="RoomAccess.Read"/> and <see cref="RoomAccess.Call"/>.
+    /// The result is serialized as a view is. The watch also ends with <see cref="RoomError.Overloaded"/> if the room's watched queries read
+    /// or return too much together, and with <see cref="RoomError.Unknown"/> if the room runs on a release that lacks the query.
+    /// </remarks>
+    /// <param name="query">The query, with at most 4 KiB of JSON. Its handler must not return a task.</param>
+    /// <param name="cancellation">Ends the watch.</param>
+    /// <exception cref="InvalidOperationException">The handler is asynchronous.</exception>
+    /// <exception cref="RoomException">The room does not handle the query, or the query is too large.</exception>
+    [OverloadResolutionPriority(-1)]
+    IAsyncEnumerable<TReply> WatchAsync<TReply>(IRoomQuery<TReply> query, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot watch a query. Implement IRoomRef.WatchAsync(query) in it.");
+
+    /// <summary>Watches a query, as a snapshot and then patches. Return it from a hub method.</summary>
+    /// <inheritdoc cref="WatchAsync{TReply}(IRoomQuery{TReply}, CancellationToken)"/>
+    [OverloadResolutionPriority(-1)]
+    IAsyncEnumerable<RoomChange> WatchChangesAsync<TReply>(IRoomQuery<TReply> query, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType().Name} cannot watch a query. Implement IRoomRef.WatchChangesAsync(query) in it.");
 
     /// <summary>Reads a page of the room's history, newest first, without starting the room. It leaves out erased entries and other classes.</summary>
     /// <remarks>

@@ -24,6 +24,8 @@ internal interface IRoomTurn : IRoomAlarms, IRoomTimers
 
     IRoomJobs JobsApi { get; }
 
+    ITurnTables Tables { get; }
+
     IReadOnlyList<Subscriber> Subscribers { get; }
 
     /// <summary>The services of a scope that is created on first use, and ends with the turn.</summary>

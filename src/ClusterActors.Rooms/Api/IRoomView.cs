@@ -6,7 +6,7 @@ using ClusterActors.Rooms.Primitives;
 
 namespace ClusterActors.Rooms;
 
-/// <summary>Gives a room a view, which is all that its watchers see. See <see cref="IRoomRef.WatchAsync"/>.</summary>
+/// <summary>Gives a room a view, which is all that its watchers see. See <see cref="IRoomRef.WatchAsync{TView}(string, CancellationToken)"/>.</summary>
 /// <remarks>
 /// The declared type of a value decides which members leave the room. An abstract class, a type without members or a type with
 /// <c>[JsonDerivedType]</c> sends the whole value and the name of its type. Any other type sends only its own members.

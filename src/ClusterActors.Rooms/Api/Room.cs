@@ -29,14 +29,14 @@ public abstract class Room
     }
 
     /// <summary>The room's id.</summary>
-    protected string Id => Turn.Key.Id;
+    protected string Id => RunningTurn.Key.Id;
 
     /// <summary>The user for whom the current call is made. See <see cref="IRoomRef.As"/>.</summary>
     /// <remarks>
     /// It is <see langword="null"/> for an anonymous user, in alarms and timers, and in the calls of the server, of jobs and of other rooms.
     /// To pass the caller on to another room, use <see cref="IRoomRef.AsCaller"/>.
     /// </remarks>
-    protected string? Caller => Turn.User;
+    protected string? Caller => Reads is { } reads ? reads.ReadCaller() : RunningTurn.User;
 
     /// <summary>The time on the clock that alarms and timers use. Tests can advance it.</summary>
     protected DateTimeOffset Now => Turn.Now;
@@ -63,7 +63,22 @@ public abstract class Room
     /// <remarks>The constructor's services live as long as the room's object, so it cannot take a scoped one.</remarks>
     protected IServiceProvider CallServices => Turn.Services;
 
-    private protected IRoomTurn Turn => IRoomTurn.Running.Value is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
+    /// <summary>Learns what the running code reads, while that is a watched query.</summary>
+    internal IQueryReads? Reads { get; set; }
+
+    internal ITurnTables TablesOfTurn => RunningTurn.Tables;
+
+    /// <summary>The turn, for any use whose result a watched query cannot track.</summary>
+    private protected IRoomTurn Turn
+    {
+        get
+        {
+            Reads?.NoteUntracked();
+            return RunningTurn;
+        }
+    }
+
+    private IRoomTurn RunningTurn => IRoomTurn.Running.Value is { IsOver: false } turn && ReferenceEquals(turn.Room, this)
         ? turn
         : throw new InvalidOperationException(
             $"{GetType().Name} used a member of Room outside a call, an alarm, a timer or OnStartAsync. "
@@ -271,7 +286,16 @@ public abstract class Room<TState> : Room
     }
 
     /// <summary>The last state that was passed to <see cref="Save"/>, or the result of <see cref="Initial"/>.</summary>
-    protected TState State { get; private set; } = default!;
+    protected TState State
+    {
+        get
+        {
+            Reads?.NoteState();
+            return field;
+        }
+
+        private set;
+    } = default!;
 
     internal sealed override object BoxedState => State;
 

@@ -23,6 +23,9 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     /// <summary>The type in its <see cref="IRoomView{TView}"/>; <see langword="null"/> if it has none.</summary>
     public Type? View { get; private init; }
 
+    /// <summary>Its tables, ordered by name.</summary>
+    public IReadOnlyList<TableField> Tables { get; private init; } = [];
+
     /// <exception cref="ArgumentException">The class is not a valid room.</exception>
     public static RoomClass Of(Type type)
     {
@@ -40,7 +43,7 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
         var room = type;
         while (room.BaseType != typeof(Room))
             room = room.BaseType!;
-        var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type)) { View = ViewOf(type) };
+        var found = new RoomClass(name, type, room.GenericTypeArguments[0], CallsOf(type)) { View = ViewOf(type), Tables = TableField.AllOf(type) };
         AuthorizeAttributes.Forbid(type, found.Calls.Values.Select(handler => handler.Call));
         return type.IsAssignableTo(typeof(IMigrateState))
             ? typeof(RoomClass).GetMethod(nameof(WithMigrations))!.MakeGenericMethod(type).CreateDelegate<Func<RoomClass>>(found)()

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Keys;
+using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Projections;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
@@ -72,6 +73,9 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         get => _record.Jobs;
         set => _record = _record with { Jobs = value };
     }
+
+    /// <summary>The rows of each table, whether or not they are written yet.</summary>
+    public ImmutableArray<RowTree> Tables { get; private set; } = [.. type.Code.Tables.Select(_ => RowTree.Empty)];
 
     /// <inheritdoc cref="RoomRecord.Unfinished"/>
     public ImmutableDictionary<string, UnfinishedTurn> Unfinished
@@ -225,6 +229,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
         IsStarted = true;
         MustStart = false;
+        if (!Tables.IsEmpty)
+            Tables = turn.Tables.Rows;
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesAlarms)
@@ -304,6 +310,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         };
         if (Problem is not null)
             Projected?.DeliverAgain();
+        Tables = [.. Tables.Select(_ => RowTree.Empty)];
         _loadedState = null;
         _layout = null;
         Problem = null;
@@ -373,6 +380,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Alarms = _record.Alarms,
             Timers = _timers,
             Jobs = _record.Jobs,
+            Rows = Tables,
         };
 
     /// <summary>Keeps the object for the remaining departures, and for nothing else.</summary>

@@ -26,6 +26,8 @@ internal sealed class InitialState(RoomContext context, RoomKey key, Room room, 
 
     public IRoomJobs JobsApi => throw Unavailable;
 
+    public ITurnTables Tables => throw Unavailable;
+
     public IReadOnlyList<Subscriber> Subscribers => [];
 
     private static InvalidOperationException Unavailable =>

@@ -121,6 +121,13 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     public required ImmutableDictionary<string, Job> Jobs { get; set; }
 
+    /// <summary>The rows of each table before the turn.</summary>
+    public required ImmutableArray<RowTree> Rows { get; init; }
+
+    public TurnTables Tables => field ?? Interlocked.CompareExchange(ref field, new TurnTables(this, Rows), null) ?? field;
+
+    ITurnTables IRoomTurn.Tables => Tables;
+
     public IRoomJobs JobsApi => field ??= new TurnJobs(context, runner, this);
 
     public IRoomHistory History => _history ??= new TurnHistory(context, this);

@@ -23,6 +23,7 @@ internal sealed class RoomCode
         MethodsByCall = MethodsByName.Values.ToFrozenDictionary(method => method.Call.Contract.Type);
         Factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
+        Tables = room.Tables;
         View = room.View is null ? null : new ViewMethod(room.Type, room.View);
         WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
     }
@@ -36,6 +37,8 @@ internal sealed class RoomCode
     public StateFormat? State { get; }
 
     public ViewMethod? View { get; }
+
+    public IReadOnlyList<TableField> Tables { get; } = [];
 
     public bool WatchOnlyIfExists { get; }
 

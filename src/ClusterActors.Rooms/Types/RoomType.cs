@@ -145,7 +145,14 @@ internal sealed class RoomType
         IsDenial = true,
     };
 
-    public Room Create(IServiceProvider services) => (Room)Code.Factory!(services, null);
+    public Room Create(IServiceProvider services)
+    {
+        var code = Code;
+        var room = (Room)code.Factory!(services, null);
+        for (var index = 0; index < code.Tables.Count; index++)
+            code.Tables[index].Bind(room, index);
+        return room;
+    }
 
     /// <summary>Counts a call between two values of <see cref="RoomClock.Timestamp"/>, and returns its duration.</summary>
     public TimeSpan CountCall(long started, long now)

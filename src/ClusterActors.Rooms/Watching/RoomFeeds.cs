@@ -76,7 +76,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
             _watchers.TryRemove(room, out _);
     }
 
-    /// <inheritdoc cref="IRoomRef.WatchAsync"/>
+    /// <inheritdoc cref="IRoomRef.WatchAsync{TView}(string, CancellationToken)"/>
     public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
     {
         var (topic, newRight) = TopicOfView(room, viewer, caller);
@@ -85,7 +85,7 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         TView Read(TopicVersion? seen, TopicVersion version) => version.Read<TView>(context.Types.Published);
     }
 
-    /// <inheritdoc cref="IRoomRef.WatchChangesAsync"/>
+    /// <inheritdoc cref="IRoomRef.WatchChangesAsync(string, CancellationToken)"/>
     public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
     {
         var (topic, newRight) = TopicOfView(room, viewer, caller);
