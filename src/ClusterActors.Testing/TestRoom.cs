@@ -180,7 +180,8 @@ public sealed class TestRoom : IAsyncDisposable
     {
         _room.CheckView(viewer, typeof(TView));
         var caller = _room.Caller.Kind == CallerKind.None ? Caller.Of(viewer) : _room.Caller;
-        return await _views.WatchViewsAsync<TView>(_key, viewer, caller, CancellationToken.None).FirstAsync().ConfigureAwait(false);
+        var target = WatchTarget.OfView(_runtime.Types.Find(_key.Type)!, viewer, caller);
+        return await _views.WatchViewsAsync<TView>(_key, target, CancellationToken.None).FirstAsync().ConfigureAwait(false);
     }
 
     /// <summary>Reads all entries that the history keeps, oldest first. It leaves out those that are erased or of another class.</summary>

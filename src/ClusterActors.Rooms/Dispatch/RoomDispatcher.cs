@@ -364,9 +364,11 @@ internal sealed class RoomDispatcher : IDisposable
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var next = _mailbox.Next;
         var request = _due.IsDue && !_lastTurnWasDue && next?.Body.Kind != RequestKind.Delete ? null : next;
-        if (Loaded.IsStarted && _watchers is { HasStaleViews: true })
+        if (Loaded.IsStarted && _watchers is { HasStaleViews: true } && !((next is not null || _due.IsDue) && _watchers.Queries.Yields(Context.Clock)))
         {
-            _turns.Start(Loaded.NewViewTurn(_watchers.TakeStale(), Outbox.Durable));
+            var turn = Loaded.NewViewTurn(_watchers.TakeStale(), Outbox.Durable);
+            turn.Queries = _watchers.Queries.Take();
+            _turns.Start(turn);
         }
         else if (request is not null && !RequestAnswers.NeedsObject(Loaded, request.Body) && TryAnswerWithoutTurn(request))
         {
@@ -413,6 +415,8 @@ internal sealed class RoomDispatcher : IDisposable
         _turns.End(turn, isAbandoned);
         if (!_turns.IsDiscarded)
             _guard?.EndTurn();
+        if (turn.Queries is not null)
+            _watchers!.Queries.NoteUpdate(turn.Started, Context.Clock.Timestamp, hasMore: !isAbandoned && turn.Object.Queries is { HasMore: true });
         var mayShow = turn.MayChangeViews || !ReferenceEquals(turn.Record, Loaded.Record);
         if (turn.Kind == TurnKind.View && _mailbox.IsOpen)
             _watchers!.Hold(isAbandoned ? TurnViews.Abandoned(turn) : turn.Views!, turn.Record.History, Outbox.Durable);

@@ -12,6 +12,7 @@ using ClusterActors.Rooms.Subscribers;
 using ClusterActors.Rooms.Telemetry;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
+using ClusterActors.Rooms.Watching;
 
 namespace ClusterActors.Rooms.Features;
 
@@ -131,14 +132,20 @@ internal sealed class RoomRef : IRoomRef
     public IAsyncEnumerable<TView> WatchAsync<TView>(string? viewer = null, CancellationToken cancellation = default)
     {
         CheckView(viewer, typeof(TView));
-        return _features.Feeds.WatchViewsAsync<TView>(Key, viewer, CurrentCaller, cancellation);
+        return _features.Feeds.WatchViewsAsync<TView>(Key, WatchTarget.OfView(_type, viewer, CurrentCaller), cancellation);
     }
 
     public IAsyncEnumerable<RoomChange> WatchChangesAsync(string? viewer = null, CancellationToken cancellation = default)
     {
         CheckView(viewer, typeof(JsonElement));
-        return _features.Feeds.WatchChangesAsync(Key, viewer, CurrentCaller, cancellation);
+        return _features.Feeds.WatchChangesAsync(Key, WatchTarget.OfView(_type, viewer, CurrentCaller), cancellation);
     }
+
+    IAsyncEnumerable<TReply> IRoomRef.WatchAsync<TReply>(IRoomQuery<TReply> query, CancellationToken cancellation) =>
+        _features.Feeds.WatchViewsAsync<TReply>(Key, TargetOf(query), cancellation);
+
+    IAsyncEnumerable<RoomChange> IRoomRef.WatchChangesAsync<TReply>(IRoomQuery<TReply> query, CancellationToken cancellation) =>
+        _features.Feeds.WatchChangesAsync(Key, TargetOf(query), cancellation);
 
     public Task<IReadOnlyList<HistoryEntry<T>>> ReadHistoryAsync<T>(long? before = null, int limit = 50, CancellationToken cancellation = default)
     {
@@ -172,6 +179,11 @@ internal sealed class RoomRef : IRoomRef
         var problem = $"The viewer {Wording.Quote(viewer)} must have at most {RoomNames.MaxIdBytes} bytes of UTF-8 without control characters.";
         throw new InvalidInput(InvalidInput.Viewer, problem).For(viewer, nameof(viewer));
     }
+
+    private WatchTarget TargetOf(object query) => Writer.MethodOf(query) is { CanBeWatched: true } method
+        ? WatchTarget.OfQuery(_type, Writer.Write(method, query), CurrentCaller)
+        : throw new InvalidOperationException(
+            $"The query {query.GetType().Name} cannot be watched, because its handler in {_type.Class.Name} returns a task. Return the result directly.");
 
     private RoomRef With(Caller caller) => new(_features, _type, Id) { Attempt = Attempt, Caller = caller, MustExist = MustExist };
 

@@ -3,6 +3,7 @@ using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
+using ClusterActors.Rooms.Api;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -129,14 +130,30 @@ internal sealed class FieldTrail(FieldWalks walks)
 
 /// <summary>Compiles the code that passes the fields or items of a class to a <see cref="FieldTrail"/>. Thread-safe.</summary>
 /// <remarks>It does not trust the serializer's list of derived types, because a converter or a private field can hold any other.</remarks>
-internal sealed class FieldWalks
+/// <param name="followsDelegates">Whether it walks closures. A room and its tables then count as references.</param>
+internal sealed class FieldWalks(bool followsDelegates = false)
 {
     private static readonly ParameterExpression Trail = Expression.Parameter(typeof(FieldTrail));
 
     private readonly ConcurrentDictionary<Type, Action<FieldTrail, object>?> _walks = new();
 
     /// <returns><see langword="null"/> if the class may have data that a walk cannot see.</returns>
-    public Action<FieldTrail, object>? Of(Type type) => _walks.GetOrAdd(type, Compile);
+    public Action<FieldTrail, object>? Of(Type type) =>
+        _walks.GetOrAdd(type, static (type, ofClosure) => (ofClosure ? OfClosurePart(type) : null) ?? Compile(type), followsDelegates);
+
+    private static Action<FieldTrail, object>? OfClosurePart(Type type) =>
+        type.IsAssignableTo(typeof(Delegate)) ? NoteTargets
+        : type.IsAssignableTo(typeof(Room)) || type.IsAssignableTo(typeof(IRoomTable)) ? static (_, _) => { }
+        : null;
+
+    private static void NoteTargets(FieldTrail trail, object value)
+    {
+        foreach (var each in Delegate.EnumerateInvocationList((Delegate)value))
+            trail.Content(each.Target);
+    }
+
+    // The compiler keeps the delegate of an inner lambda in its closure, from the first use on.
+    private static bool IsData(FieldInfo field) => !field.Name.StartsWith("<>9__", StringComparison.Ordinal);
 
     private static bool HasReferences(Type type) =>
         (bool)typeof(RuntimeHelpers).GetMethod(nameof(RuntimeHelpers.IsReferenceOrContainsReferences))!.MakeGenericMethod(type).Invoke(null, null)!;
@@ -183,7 +200,7 @@ internal sealed class FieldWalks
 
     private static BlockExpression FieldsOf(Expression value, bool isImmutable) => value.Type.IsDefined(typeof(InlineArrayAttribute))
         ? throw new NotSupportedException()
-        : Expression.Block(typeof(void), DeepImmutable.FieldsOf(value.Type).Select(field => Note(Expression.Field(value, field), isImmutable)));
+        : Expression.Block(typeof(void), DeepImmutable.FieldsOf(value.Type).Where(IsData).Select(field => Note(Expression.Field(value, field), isImmutable)));
 
     private static Expression Note(Expression value, bool isImmutable)
     {

@@ -29,15 +29,7 @@ internal sealed record WatchPoll(long Feed, long Sequence, Dictionary<long, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Credit { get; init; }
 
-    /// <summary>Whether the room must reply with its latest version, also if no topic has changed. Version 0.16 ignores it.</summary>
+    /// <summary>Whether the room must reply with its latest version, also if no topic has changed.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool WantsVersion { get; init; }
-
-    /// <summary>Only version 0.16 reads this. Without it, its rooms refuse to send a value that needs several replies.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool TakesParts { get; init; }
-
-    /// <summary>Only version 0.16 reads this. Without it, its rooms drop a reply at the deadline, instead of after the <see cref="MaxBacklog"/>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public bool WaitsForBacklog { get; init; }
 }

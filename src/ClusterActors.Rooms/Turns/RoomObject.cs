@@ -29,6 +29,9 @@ internal sealed class RoomObject(RoomContext context, RoomType type, string id)
     /// <summary>Its state after its last turn; <see langword="null"/> if that is not known, or cannot change in place.</summary>
     public StateSnapshot? Snapshot { get; set; }
 
+    /// <summary>Its watched queries; <see langword="null"/> until there is one.</summary>
+    public QueryRuns? Queries { get; set; }
+
     public SharedCollections Shared => field ??= new();
 
     public Room Create()

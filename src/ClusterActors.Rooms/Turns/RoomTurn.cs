@@ -141,6 +141,9 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     /// <summary>The views that a turn of that kind computes.</summary>
     public string[] Topics { get; set; } = [];
 
+    /// <summary>The watched queries that it updates, if any.</summary>
+    public QueryUpdate? Queries { get; set; }
+
     /// <summary>Their values.</summary>
     public Dictionary<string, TopicValue>? Views { get; private set; }
 
@@ -172,6 +175,8 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public Activity? Activity { get; private set; }
 
     public bool IsOver => _isOver;
+
+    public CancellationToken Cancellation => _cancel;
 
     /// <summary>The calls that it has made to rooms with keys; <see langword="null"/> if there are none.</summary>
     public NestedCalls? Nested => Volatile.Read(ref _nested);
@@ -279,7 +284,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
         if (Access is { IsAsking: true })
             throw new InvalidOperationException("Allows cannot change its room or publish. Do that in a call.");
         if (kind == TurnKind.View)
-            throw new InvalidOperationException("A view cannot change its room or publish. Do that in a call.");
+            throw new InvalidOperationException("A view cannot change its room or publish, and neither can a watched query. Do that in a call.");
         if (IsQuery)
             throw new InvalidOperationException($"The query {name} cannot change its room, send or publish. Make it an IRoomCall<TReply> for that.");
     }
@@ -423,7 +428,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
                 if (Refusal is null)
                     span?.Fail(Failure);
                 if (kind == TurnKind.View)
-                    Views = TurnViews.Failed(this, Failure.Message);
+                    (Views, Object.Queries, Room!.Reads) = (TurnViews.Failed(this, Failure.Message), null, null);
                 Restore();
             }
         }

@@ -44,6 +44,15 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
         return Topics.IsRight(topic) ? Granted : null;
     }
 
+    /// <summary>Returns the denial of a watched query; <see langword="null"/> if its caller may read and call.</summary>
+    public TopicValue? CheckQuery(Caller caller)
+    {
+        if (caller.Kind == CallerKind.User && (WhyNotRead(caller.User) ?? WhyNotRead(caller.User, RoomAccess.Call)) is { } denial)
+            return TopicValue.Of(denial);
+        HasAdmitted = true;
+        return null;
+    }
+
     /// <summary>Asks whether a right has ended outside the room. Only then does a query need a turn that computes the views.</summary>
     public void CheckReadersAfterQuery() => HasKeptReaders = turn.IsQuery && Array.TrueForAll(turn.Readers, user => WhyNotRead(user) is null);
 
@@ -97,11 +106,11 @@ internal sealed class TurnAccess(RoomContext context, RoomType type, RoomTurn tu
     }
 
     /// <summary>Asks about one of many readers. An exception of the rules denies only that one, and does not fail the turn.</summary>
-    private RoomException? WhyNotRead(string? user)
+    private RoomException? WhyNotRead(string? user, RoomAccess access = RoomAccess.Read)
     {
         try
         {
-            return Ask(user, RoomAccess.Read);
+            return Ask(user, access);
         }
         catch (Exception thrown)
         {

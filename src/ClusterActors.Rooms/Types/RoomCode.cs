@@ -24,6 +24,7 @@ internal sealed class RoomCode
         Factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
         Tables = room.Tables;
+        UntrackedField = QueryTracking.UntrackedFieldOf(room.Type);
         View = room.View is null ? null : new ViewMethod(room.Type, room.View);
         WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
     }
@@ -39,6 +40,12 @@ internal sealed class RoomCode
     public ViewMethod? View { get; }
 
     public IReadOnlyList<TableField> Tables { get; } = [];
+
+    /// <summary>A field that can change, so that watched queries run after each turn; <see langword="null"/> if there is none.</summary>
+    public string? UntrackedField { get; }
+
+    /// <summary>Walks the variables that the predicates of watched queries capture.</summary>
+    public FieldWalks Closures => field ??= new(followsDelegates: true);
 
     public bool WatchOnlyIfExists { get; }
 

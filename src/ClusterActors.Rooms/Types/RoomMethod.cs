@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Reflection;
 using System.Text.Json;
 using ClusterActors.Rooms.Classes;
@@ -14,6 +15,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     {
         private readonly JsonCarrier _reply = new(json, typeof(TReply), "reply");
         private readonly Func<Room, object, CancellationToken, ValueTask<TReply>> _handle = handler.Compile<ValueTask<TReply>>();
+        private Func<Room, object, CancellationToken, TReply>? _run;
+
+        private RoomHandler Handler { get; } = handler;
 
         public override async ValueTask<RoomReply> InvokeAsync(
             Room room, RoomRequest request, SerializedCall serialized, int? maxShared, CancellationToken cancel)
@@ -22,6 +26,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
             var shared = maxShared is { } limit ? _reply.TryShare(result, limit) : null;
             return new RoomReply(request.Id, RoomStatus.Done, shared is null ? _reply.Write(result) : []) { Shared = shared };
         }
+
+        public override byte[] WriteResult(Room room, byte[] arguments, PublishedJson published, CancellationToken cancel) =>
+            published.WriteView((_run ??= Handler.Compile<TReply>())(room, Parse(arguments), cancel));
     }
 
     private sealed class WithoutReply(string name, RoomHandler handler, RoomJson json) : RoomMethod(name, new JsonCarrier(json, handler.Call, "call"))
@@ -46,6 +53,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
     /// <summary>Whether the call is an <see cref="IRoomQuery{TReply}"/>.</summary>
     public bool IsQuery { get; private set; }
 
+    public bool CanBeWatched => IsQuery && !CanAwait;
+
     public static RoomMethod Create(string name, RoomHandler handler, RoomJson json)
     {
         var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
@@ -58,6 +67,9 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
 
     /// <summary>Runs the handler and returns its reply. It is JSON if it may exceed <paramref name="maxShared"/>, or if that is not given.</summary>
     public abstract ValueTask<RoomReply> InvokeAsync(Room room, RoomRequest request, SerializedCall serialized, int? maxShared, CancellationToken cancel);
+
+    /// <summary>Runs a query that <see cref="CanBeWatched"/>, and writes its result as a view is written.</summary>
+    public virtual byte[] WriteResult(Room room, byte[] arguments, PublishedJson published, CancellationToken cancel) => throw new UnreachableException();
 
     private object CallOf(SerializedCall serialized) => serialized.Shared?.Value ?? Parse(serialized.Json);
 

@@ -115,8 +115,6 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             var added = _added.TakeWhile(topic => (length += topic.Name.Length + 4) <= MaxAddedLength).ToList();
             var poll = new WatchPoll(_id, ++_sequence, added.ToDictionary(topic => topic.Number, topic => topic.Name), [.. _removed.Take(MaxRemoved)])
             {
-                TakesParts = true,
-                WaitsForBacklog = true,
                 Credit = Credit,
                 WantsVersion = _unasked is not null,
             };
@@ -154,11 +152,8 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
         _pass.Start();
     }
 
-    // The room computes a topic that a poll adds. A room of version 0.16 would not reply to the question.
-    private Freshness FreshnessOf(WatchedTopic topic) =>
-        _added.Contains(topic) || (topic.Current is { Value.Version: null } current && current.Generation == _generation)
-            ? new Freshness(_generation).Require(0)
-            : _unasked ??= new Freshness(_generation);
+    // The room computes a topic that a poll adds.
+    private Freshness FreshnessOf(WatchedTopic topic) => _added.Contains(topic) ? new Freshness(_generation).Require(0) : _unasked ??= new(_generation);
 
     private void Send(WatchPoll poll)
     {
@@ -200,6 +195,8 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
         {
             if (value.IsIncomplete)
                 _byNumber[number].ReceivePart(value);
+            else if (value is { Error: null, Code: null } && _byNumber[number].Name is var name && QueryTopic.Is(name))
+                Show(_byNumber[number], NewVersion(TopicValue.Of(QueryTopic.Unknown(QueryTopic.Parse(name).Name))));
             else
                 Show(_byNumber[number], CollectionsMarshal.GetValueRefOrAddDefault(_versionsOfReply, value, out _) ??= NewVersion(value));
         }
@@ -221,8 +218,6 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     {
         topic.Show(version);
         _pass.Add(topic);
-        if (version.Value.Version is null)
-            _asked = null;
         if (version.Value.Error is not null)
             Remove(topic);
     }

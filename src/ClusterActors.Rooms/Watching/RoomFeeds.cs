@@ -77,18 +77,18 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
     }
 
     /// <inheritdoc cref="IRoomRef.WatchAsync{TView}(string, CancellationToken)"/>
-    public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    public IAsyncEnumerable<TView> WatchViewsAsync<TView>(RoomKey room, WatchTarget watched, CancellationToken cancellation)
     {
-        var (topic, newRight) = TopicOfView(room, viewer, caller);
+        var (topic, newRight) = watched;
         return new RoomStream<TView>(watcher => WatchAsync(room, topic, newRight(), watcher, Read, versioned: null, cancellation));
 
         TView Read(TopicVersion? seen, TopicVersion version) => version.Read<TView>(context.Types.Published);
     }
 
     /// <inheritdoc cref="IRoomRef.WatchChangesAsync(string, CancellationToken)"/>
-    public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, string? viewer, Caller caller, CancellationToken cancellation)
+    public IAsyncEnumerable<RoomChange> WatchChangesAsync(RoomKey room, WatchTarget watched, CancellationToken cancellation)
     {
-        var (topic, newRight) = TopicOfView(room, viewer, caller);
+        var (topic, newRight) = watched;
         return new RoomStream<RoomChange>(watcher => Read(watcher, versioned: null))
         {
             WithVersions = page => new(watcher => Read(watcher, new VersionedWatch(page, room, watcher))),
@@ -117,15 +117,6 @@ internal sealed class RoomFeeds(RoomContext context, IWatchGuard? guard = null) 
         cancellation.ThrowIfCancellationRequested();
         if (inResponse is { IsStopped: true })
             throw new RoomException(RoomError.Unavailable, "The watch has ended, because this instance is stopping.");
-    }
-
-    /// <summary>Returns the topic of a viewer, who is the calling user unless another is named, and creates the right that each reader needs for it.</summary>
-    private (string Topic, Func<ReadRight?> NewRight) TopicOfView(RoomKey room, string? viewer, Caller caller)
-    {
-        viewer ??= caller.User;
-        var mustCheck = context.Types.Find(room.Type)!.MustCheck(caller);
-        var isOwn = mustCheck && viewer == caller.User;
-        return (isOwn ? Topics.OfOwnView(viewer) : Topics.OfViewer(viewer), () => mustCheck && !isOwn ? new ReadRight(caller.User) : null);
     }
 
     /// <summary>Gives the newest version of a topic whenever it differs from the one before.</summary>

@@ -142,6 +142,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
     private readonly Dictionary<long, Feed> _feeds = [];
     private readonly Dictionary<string, Topic> _topics = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _views = new(StringComparer.Ordinal);
     private readonly HashSet<string> _stale = new(StringComparer.Ordinal);
     private readonly List<(Task Durable, Dictionary<string, TopicValue> Views, HistoryExtent History, long Count)> _unsaved = [];
     private readonly List<Watch> _due = [];
@@ -157,10 +158,12 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
     public bool IsEmpty => _feeds.Count == 0;
 
-    public bool HasStaleViews => _stale.Count > 0;
+    public WatchedQueries Queries { get; } = new();
+
+    public bool HasStaleViews => _stale.Count > 0 || Queries.IsDue;
 
     /// <summary>The users about whose topics the room's rules decide.</summary>
-    public string?[] Readers => _readers ??= [.. _topics.Keys.Where(Topics.IsChecked).Select(Topics.ViewerOf).Distinct()];
+    public string?[] Readers => _readers ??= [.. _topics.Keys.SelectMany(Topics.ReadersOf).Distinct()];
 
     /// <summary>When <see cref="Check"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextCheck
@@ -225,18 +228,17 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
     /// <summary>Notes that the room may look different now.</summary>
     public void MarkStale()
     {
-        foreach (var name in _topics.Keys)
-        {
-            if (name != Topics.History)
-                _stale.Add(name);
-        }
+        foreach (var name in _views)
+            _stale.Add(name);
+        Queries.MarkStale();
     }
 
-    /// <summary>Ends the watches of all views, once the changes before are durable.</summary>
+    /// <summary>Ends the watches of all views and queries, once the changes before are durable.</summary>
     public void EndViews(RoomException reason, Task durable)
     {
         MarkStale();
-        Hold(TakeStale().ToDictionary(name => name, _ => TopicValue.Of(reason), StringComparer.Ordinal), HistoryLog.Empty, durable);
+        var names = TakeStale().Concat(Queries.Take()?.Topics.Keys ?? []);
+        Hold(names.ToDictionary(name => name, _ => TopicValue.Of(reason), StringComparer.Ordinal), HistoryLog.Empty, durable);
     }
 
     /// <summary>Returns the views to compute.</summary>
@@ -271,6 +273,7 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         for (; _unsaved is [({ IsCompletedSuccessfully: true }, var views, var extent, var count), ..]; _unsaved.RemoveAt(0))
         {
             _checkedHistory = extent;
+            _hasNews |= count != _shownCount;
             _shownCount = count;
             foreach (var (name, value) in views)
                 Show(name, value);
@@ -328,9 +331,19 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
 
         topic.Feeds++;
         if (name == Topics.History)
+        {
             _shownHistory = null;
+        }
+        else if (QueryTopic.Is(name))
+        {
+            Queries.Add(name);
+        }
         else
+        {
+            _views.Add(name);
             _stale.Add(name);
+        }
+
         return new Watch(number, topic, _clock);
     }
 
@@ -340,7 +353,10 @@ internal sealed class RoomWatchers(RoomType type, RecentCalls recent, RoomClock 
         {
             if (feed.Watches.Remove(number, out var watch) && --watch.Topic.Feeds == 0 && _topics.Remove(watch.Topic.Name))
             {
+                _views.Remove(watch.Topic.Name);
                 _stale.Remove(watch.Topic.Name);
+                if (QueryTopic.Is(watch.Topic.Name))
+                    Queries.Remove(watch.Topic.Name);
                 _rights -= Topics.IsRight(watch.Topic.Name) ? 1 : 0;
                 _readers = null;
             }

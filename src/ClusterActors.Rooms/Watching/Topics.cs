@@ -1,9 +1,11 @@
 using System.Text;
 using ClusterActors.Rooms.Primitives;
+using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Watching;
 
 /// <summary>Names what can be watched in a room: the view of each viewer, the head of the history, and each user's right to read.</summary>
+/// <remarks>A <see cref="QueryTopic"/> names a query.</remarks>
 internal static class Topics
 {
     public const string History = "history";
@@ -22,13 +24,18 @@ internal static class Topics
 
     public static bool IsRight(string topic) => topic.StartsWith(Right, StringComparison.Ordinal);
 
-    public static bool IsView(string topic) => topic != History && !IsRight(topic);
+    public static bool IsView(string topic) => topic != History && !IsRight(topic) && !QueryTopic.Is(topic);
 
     /// <summary>Whether it is a view that users can watch with a <see cref="ReadRight"/>.</summary>
     public static bool IsShared(string topic) => topic.StartsWith(View, StringComparison.Ordinal);
 
     /// <summary>Whether the room's rules decide about the topic.</summary>
     public static bool IsChecked(string topic) => topic.StartsWith(OwnView, StringComparison.Ordinal) || IsRight(topic);
+
+    /// <summary>Lists the user about whom the room's rules decide for a topic, if there is one.</summary>
+    public static string?[] ReadersOf(string topic) => IsChecked(topic) ? [ViewerOf(topic)]
+        : QueryTopic.Is(topic) && QueryTopic.Parse(topic).Caller is { Kind: CallerKind.User, User: var user } ? [user]
+        : [];
 
     /// <summary>Returns the viewer or the user in the name of a topic.</summary>
     public static string? ViewerOf(string topic) => topic.IndexOf(':', StringComparison.Ordinal) is >= 0 and var colon ? topic[(colon + 1)..] : null;
@@ -39,7 +46,7 @@ internal static class Topics
 /// <summary>The value of a topic.</summary>
 /// <param name="Bytes">The JSON, or the message of a failure.</param>
 /// <param name="Error">Why the topic's watches end; <see langword="null"/> if it has a value.</param>
-/// <param name="Code">The code of a refusal.</param>
+/// <param name="Code">The code of a refusal, or <see cref="QueryTopic.ResultMark"/>.</param>
 internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string? Code = null)
 {
     /// <summary>With how many other values one is compared, to find viewers who see the same. That keeps the search linear.</summary>
@@ -53,7 +60,7 @@ internal sealed record TopicValue(byte[] Bytes, RoomError? Error = null, string?
     /// <inheritdoc cref="RoomException.IsDenial"/>
     public bool IsDenial { get; init; }
 
-    /// <summary>A version at which the room had this value. Only a feed's values have it, unless the room has version 0.16.</summary>
+    /// <summary>A version at which the room had this value. Only the values that a feed has received have it.</summary>
     public RoomVersion? Version { get; init; }
 
     public static TopicValue Of(RoomException failure) =>

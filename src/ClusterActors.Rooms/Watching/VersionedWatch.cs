@@ -5,7 +5,7 @@ namespace ClusterActors.Rooms.Watching;
 /// <summary>A watch whose items carry a <see cref="RoomVersion"/>, so that its page can tell which of its calls they have.</summary>
 /// <remarks>
 /// Its first view has every save from before its start, even if its worker's feed is behind. A page's view therefore never goes back after a
-/// reconnect. It gives an empty patch for a call of its page that has not changed the view. A room of version 0.16 has no versions, and nothing waits then.
+/// reconnect. It gives an empty patch for a call of its page that has not changed the view.
 /// <para>One reader uses it. Only <see cref="Await"/> is thread-safe.</para>
 /// </remarks>
 /// <param name="page">The watches of its page.</param>

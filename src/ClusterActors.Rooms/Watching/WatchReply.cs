@@ -27,12 +27,12 @@ internal readonly record struct ReplyVersions(long Epoch, long Latest, long Show
 /// A reply is empty if the feed must begin again. Otherwise it has its sender, and for each changed topic, as <see cref="BinaryWriter"/>
 /// writes them: its number, its error plus 1, its code, the lengths of the unchanged start and end and of the new middle, and that middle.
 /// A middle that is too long for one reply is cut, and has <see cref="Incomplete"/> as its error. The next difference builds on that result.
-/// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has. Version 0.16 sends and reads that mark.
+/// A denial follows an empty change of the topic <see cref="DenialMark"/>, which no feed has.
 /// </para>
 /// <para>These changes have a special form:</para>
 /// <list type="bullet">
 /// <item>Each further reply to a poll begins with an empty change of <see cref="NumberMark"/>, which has the reply's number as its start.</item>
-/// <item>A reply with <see cref="ReplyVersions"/> always begins with that mark, whose middle has them. Version 0.16 skips the middle.</item>
+/// <item>A reply with <see cref="ReplyVersions"/> always begins with that mark, whose middle has them.</item>
 /// <item>A further such mark has the <see cref="TopicChange.OlderCount"/> of the next change as its middle.</item>
 /// <item>A change with the error <see cref="WithRuns"/> is followed by the number of its runs, and by the offsets and the length of each.</item>
 /// <item>A change with the error <see cref="Repeated"/> equals an earlier one of the reply. Its start counts the other changes before that one.</item>
@@ -120,7 +120,7 @@ internal static class WatchReply
 
     public static void SetFloor(byte[] reply, long floor) => BinaryPrimitives.WriteInt64LittleEndian(VersionBytesOf(reply)[^sizeof(long)..], floor);
 
-    /// <summary>Returns the versions of a reply; <see langword="null"/> if it only ends its poll, or comes from version 0.16.</summary>
+    /// <summary>Returns the versions of a reply; <see langword="null"/> if it only ends its poll.</summary>
     public static ReplyVersions? VersionsOf(byte[] reply) => VersionBytesOf(reply) is { IsEmpty: false } bytes
         ? new ReplyVersions(NumberAt(bytes, 0), NumberAt(bytes, 1), NumberAt(bytes, 2), NumberAt(bytes, 3))
         : null;
