@@ -9,7 +9,7 @@ namespace ClusterActors.Analyzers;
 [DiagnosticAnalyzer(LanguageNames.CSharp)]
 internal sealed class RoomClassAnalyzer : DiagnosticAnalyzer
 {
-    private const string Room = "ClusterActors.Rooms.Room";
+    internal const string Room = "ClusterActors.Rooms.Room";
 
     private static readonly DiagnosticDescriptor SharedContext = new(
         "CLA002",
@@ -42,6 +42,9 @@ internal sealed class RoomClassAnalyzer : DiagnosticAnalyzer
         });
     }
 
+    internal static bool DerivesFrom(ITypeSymbol? type, string name) =>
+        type is not null && (RoomCallAnalyzer.Is(type, name) || DerivesFrom(type.BaseType, name));
+
     private static void CheckConstructors(SymbolAnalysisContext context)
     {
         var type = (INamedTypeSymbol)context.Symbol;
@@ -73,7 +76,4 @@ internal sealed class RoomClassAnalyzer : DiagnosticAnalyzer
         IInvocationOperation { TargetMethod.Name: "Serialize" or "SerializeObject" or "ToJsonString" or "GetRawText" } => true,
         _ => false,
     };
-
-    private static bool DerivesFrom(ITypeSymbol? type, string name) =>
-        type is not null && (RoomCallAnalyzer.Is(type, name) || DerivesFrom(type.BaseType, name));
 }

@@ -132,6 +132,50 @@ public class CallAnalyzerSpecs
         }
         """;
 
+    private const string Tables = """
+        using System.Collections.Generic;
+        using System.Collections.Immutable;
+        public record Issue(string? Title, System.DateOnly? Due, ImmutableArray<Issue> Parts, (int, string) Pair) { public static int Count; }
+        public record struct Point(int X);
+        public union Payment(Issue, string);
+        public sealed record Tagged(ImmutableList<List<string>> Tags);
+        public record Settable { public int Rank { get; set; } }
+        public sealed record Inherited : Settable;
+        public sealed record Growing<T>(Growing<Growing<T>>? Next);
+        public sealed class Helper(RoomTable<Issue> table) { private readonly RoomTable<Issue> _table = table; }
+        public sealed class Workspace<T> : Shared where T : notnull
+        {
+            [RoomTable("a")] private readonly RoomTable<Issue> _a = new();
+            [RoomTable("b")] private readonly RoomTable<Point> _b = new();
+            [RoomTable("c")] private readonly RoomTable<Payment> _c = new();
+            [RoomTable("d")] private readonly RoomTable<string> _d = new();
+            [RoomTable("e")] private readonly RoomTable<T> _e = new();
+            [RoomTable("f")] private readonly RoomTable<Growing<int>> _f = new();
+            [field: RoomTable("g")] private RoomTable<int> G { get; } = new();
+            private RoomTable<Issue> Alias => _a;
+            [RoomTable("h")] private readonly RoomTable<Tagged> _h = new(); // CLA007
+            [RoomTable("i")] private readonly RoomTable<Inherited> _i = new(); // CLA007
+            [RoomTable("j")] private readonly RoomTable<int[]> _j = new(); // CLA007
+            private readonly RoomTable<Issue> _k = new(); // CLA006
+            [RoomTable("l")] private RoomTable<Issue> _l = new(); // CLA006
+            private RoomTable<Issue> M { get; } = new(); // CLA006
+        }
+        """;
+
+    [Fact]
+    public async Task A_table_without_its_name_or_with_mutable_rows_is_a_build_error()
+    {
+        var all = await Compile(Tables).WithAnalyzers([new RoomTableAnalyzer()]).GetAllDiagnosticsAsync();
+
+        var lines = Tables.ReplaceLineEndings("\n").Split('\n').Index().Where(line => line.Item.Contains("// CLA", StringComparison.Ordinal));
+        var errors = all.Where(each => each.Severity == DiagnosticSeverity.Error || each.Id == "AD0001").OrderBy(each => each.Location.SourceSpan.Start).ToList();
+        Assert.Equal(lines.Select(line => (line.Index, line.Item[^6..])), errors.Select(each => (each.Location.GetLineSpan().StartLinePosition.Line, each.Id)));
+        Assert.EndsWith(
+            "Tagged.Tags uses the type List<string>, which can change. Use ImmutableArray<T> or ImmutableList<T> instead.",
+            errors[0].GetMessage(CultureInfo.InvariantCulture),
+            StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_shared_DbContext_and_an_ambiguous_text_are_warnings()
     {
