@@ -20,6 +20,9 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     /// <inheritdoc cref="IMigrateState.Migrate"/>
     public Func<JsonNode, int, JsonNode>? Migrate { get; private init; }
 
+    /// <summary>Its <see cref="IMigrateState.MigrateRow"/>; <see langword="null"/> if it has only the default, which changes nothing.</summary>
+    public Func<string, JsonNode, int, JsonNode>? MigrateRow { get; private init; }
+
     /// <summary>The type in its <see cref="IRoomView{TView}"/>; <see langword="null"/> if it has none.</summary>
     public Type? View { get; private init; }
 
@@ -53,8 +56,15 @@ internal sealed record RoomClass(string Name, Type Type, Type State, IReadOnlyDi
     /// <exception cref="ArgumentException">The version is invalid.</exception>
     public RoomClass WithMigrations<TRoom>()
         where TRoom : IMigrateState => TRoom.StateVersion >= FirstStateVersion
-        ? this with { StateVersion = TRoom.StateVersion, Migrate = TRoom.Migrate }
+        ? this with { StateVersion = TRoom.StateVersion, Migrate = TRoom.Migrate, MigrateRow = HasOwnMigrateRow(Type) ? TRoom.MigrateRow : null }
         : throw new ArgumentException($"The room {Type.FullName} has StateVersion {TRoom.StateVersion}. Versions begin with {FirstStateVersion}.");
+
+    private static bool HasOwnMigrateRow(Type room)
+    {
+        var map = room.GetInterfaceMap(typeof(IMigrateState));
+        var index = Array.FindIndex(map.InterfaceMethods, method => method.Name == nameof(IMigrateState.MigrateRow));
+        return map.TargetMethods[index]?.DeclaringType is { } owner && owner != typeof(IMigrateState);
+    }
 
     private static Type? ViewOf(Type room) =>
         room.GetInterfaces().Where(each => each.IsGenericType && each.GetGenericTypeDefinition() == typeof(IRoomView<>)).ToList() switch

@@ -106,8 +106,11 @@ internal sealed class FleetShapes(IRoomStore store, RoomClock clock, string acce
             return room;
         return await ProblemOfAsync(roomType, ShapeRecord.State, lacks, cancellation).ConfigureAwait(false) is { } problem
             ? room with { State = null, Problem = problem }
-            : room with { State = state with { Layout = layout with { Retired = HistoryOf(roomType, ShapeRecord.State)?.Retired } } };
+            : room with { State = state with { Layout = layout with { Retired = RetiredOf(roomType, ShapeRecord.State) } } };
     }
+
+    /// <summary>Returns the value for <see cref="StateLayout.Retired"/>.</summary>
+    public IReadOnlySet<string>? RetiredOf(string roomType, string subject) => HistoryOf(roomType, subject)?.Retired;
 
     /// <summary>Throws if <see cref="ProblemOfAsync"/> finds one.</summary>
     public async ValueTask RequireExplainedAsync(string roomType, string subject, Lack[] lacks, CancellationToken cancellation)

@@ -139,5 +139,5 @@ internal static class UnknownMembers
 
     private static RefusedException WouldLose(string path, string problem) => new(
         RoomStatus.Failed,
-        $"The stored state has the member {path}, which this release does not know, and {problem} To drop it, declare it with [JsonIgnore].");
+        $"The stored value has the member {path}, which this release does not know, and {problem} To drop it, declare it with [JsonIgnore].");
 }

@@ -54,6 +54,9 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
 
     private readonly ConcurrentDictionary<Type, Shape> _shapes = new();
 
+    /// <summary>Returns the name in the source code. The compiler names its fields <c>&lt;Name&gt;...</c>.</summary>
+    public static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest[..rest.IndexOf('>', StringComparison.Ordinal)] : field.Name;
+
     /// <summary>Returns the first difference, or <see langword="null"/> if there is none.</summary>
     public Difference? Compare(object? value, object? copy) => Compare(value, copy, mutable: null);
 
@@ -105,9 +108,6 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     private static IEnumerable<FieldInfo> OrphansOf(Type owner) => owner.GetFields(RoomContracts.Declared)
         .Where(field => field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal))
         .Except(owner.GetProperties(RoomContracts.Declared).Select(RoomContracts.FieldOf).OfType<FieldInfo>());
-
-    /// <summary>Returns the name in the source code. The compiler names its fields <c>&lt;Name&gt;...</c>.</summary>
-    private static string NameOf(FieldInfo field) => field.Name is ['<', .. var rest] ? rest[..rest.IndexOf('>', StringComparison.Ordinal)] : field.Name;
 
     /// <summary>Whether a collection is one that only provides its items, so that another kind may take its place.</summary>
     private static bool IsExchangeable(Type collection) => RoomContracts.IsFramework(collection) || collection.Name.StartsWith('<');

@@ -49,13 +49,14 @@ internal sealed record ShapeHistory(ImmutableList<Shape> Shapes, int Running, Im
 }
 
 /// <summary>The shapes of one room type. It is stored as a record of a reserved room type, so that any <see cref="IRoomStore"/> and backup has it.</summary>
-/// <param name="Subjects">The histories by their subject: <c>state</c>, <c>call NAME</c>, <c>job NAME</c> or <c>entry CLASS</c>.</param>
+/// <param name="Subjects">The histories by their subject: one of the constants, with the name of a table, a call, a job or a class.</param>
 internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Subjects)
 {
     /// <summary>No room class can have this name.</summary>
     public const string Type = "~shape";
 
     public const string State = "state";
+    public const string Table = "table ";
     public const string Call = "call ";
     public const string Job = "job ";
     public const string Entry = "entry ";

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Collections.Immutable;
 using System.Reflection;
 using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Json;
@@ -24,6 +25,7 @@ internal sealed class RoomCode
         Factory = ActivatorUtilities.CreateFactory(room.Type, []);
         State = new StateFormat(room, json);
         Tables = room.Tables;
+        Rows = [.. room.Tables.Select(table => new RowFormat(room, table, json))];
         UntrackedField = QueryTracking.UntrackedFieldOf(room.Type);
         View = room.View is null ? null : new ViewMethod(room.Type, room.View);
         WatchOnlyIfExists = room.Type.GetCustomAttribute<RoomAttribute>() is { WatchOnlyIfExists: true };
@@ -40,6 +42,9 @@ internal sealed class RoomCode
     public ViewMethod? View { get; }
 
     public IReadOnlyList<TableField> Tables { get; } = [];
+
+    /// <summary>The format of each of the <see cref="Tables"/>.</summary>
+    public ImmutableArray<RowFormat> Rows { get; } = [];
 
     /// <summary>A field that can change, so that watched queries run after each turn; <see langword="null"/> if there is none.</summary>
     public string? UntrackedField { get; }
