@@ -256,7 +256,7 @@ internal sealed record LivingWorker(string Node, string Address)
 }
 
 /// <summary>The result of a <see cref="RegisterQuery"/>.</summary>
-internal abstract record RegisterOutcome
+internal closed record RegisterOutcome
 {
     private RegisterOutcome()
     {
@@ -283,7 +283,7 @@ internal abstract record RegisterOutcome
 /// <summary>An operation on a register, a small named value that the voters store (PROTOCOL.md section 4.8).</summary>
 /// <param name="Ticket">Returned with the reply, so that the caller can recognize a late one.</param>
 /// <param name="Name">The register's name: 1-128 bytes without control characters.</param>
-internal abstract record RegisterQuery(long Ticket, string Name)
+internal closed record RegisterQuery(long Ticket, string Name)
 {
     /// <summary>Reads a register.</summary>
     /// <param name="Ticket">Returned with the reply.</param>

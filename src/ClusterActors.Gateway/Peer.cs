@@ -12,7 +12,7 @@ using ClusterActors.Protocol.Handshake;
 namespace ClusterActors.Gateway;
 
 /// <summary>The peer of an accepted connection, after a valid handshake and before the response.</summary>
-internal abstract record Peer
+internal closed record Peer
 {
     /// <summary>The retry delay that is sent with a temporary refusal.</summary>
     public const int RetryAfterSeconds = 5;

@@ -116,7 +116,7 @@ internal enum MemberPhase
 }
 
 /// <summary>An action that results from a decision of <see cref="Joining"/>.</summary>
-internal abstract record MembershipEffect
+internal closed record MembershipEffect
 {
     private MembershipEffect()
     {

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.SignalR;
 namespace ClusterActors.SignalR.Client;
 
 /// <summary>What the error of one invocation means for its command. live.js has the same rules, and both pass command-histories.json.</summary>
-internal abstract partial record AttemptFailure
+internal closed partial record AttemptFailure
 {
     /// <summary>Whether the server states that this attempt has changed nothing.</summary>
     public bool HasProof { get; init; }

@@ -85,6 +85,8 @@ internal sealed class Command(string method, object?[] args, Type resultType, Da
             case AttemptFailure.Fault when ++_faults >= MaxFaults:
                 GiveUp();
                 break;
+            case AttemptFailure.Fault or AttemptFailure.NoOutcome:
+                break;
         }
     }
 

@@ -4,7 +4,7 @@ namespace ClusterActors.Actors.Hosting;
 
 /// <summary>What kind of host runs the node. It decides when the node starts and stops, and where its settings come from.</summary>
 /// <remarks>It is decided once for a container. Only this file recognizes a host by the names of its types and assemblies.</remarks>
-internal abstract record HostMode
+internal closed record HostMode
 {
     // By name, because this project does not reference ASP.NET Core.
     private const string WebServer = "Microsoft.AspNetCore.Hosting.Server.IServer";
@@ -27,7 +27,7 @@ internal abstract record HostMode
     /// The host has an <see cref="ApplicationNode"/>, which starts before all hosted services, or earlier at its first use, and stops after them.
     /// </summary>
     /// <param name="IsInTest">Whether WebApplicationFactory or TestServer may start many hosts of the application in parallel.</param>
-    public abstract record Application(bool IsInTest) : HostMode;
+    public closed record Application(bool IsInTest) : HostMode;
 
     /// <summary>An application with a web server, through which it gets its clients.</summary>
     public sealed record WebApplication(bool IsInTest) : Application(IsInTest);

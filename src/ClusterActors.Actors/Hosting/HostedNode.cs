@@ -124,7 +124,7 @@ internal sealed class HostedNode : IHostedLifecycleService, INodeFeature, IDispo
     {
         HostMode.Tool tool => Task.FromException(tool.Program.NoNode()),
         HostMode.Application => StartOnceAsync(),
-        _ => Task.CompletedTask,
+        HostMode.WithHandler => Task.CompletedTask,
     };
 
     /// <inheritdoc cref="StoreDelay"/>

@@ -93,6 +93,5 @@ internal static class CommandReplies
             new Parameter("took", took.TotalMilliseconds.ToString("0.##", CultureInfo.InvariantCulture)),
         ]),
         CommandOutcome.Refused refused => Reply.Failed(refused.Code, refused.Reason),
-        _ => throw new ArgumentException($"{outcome.GetType().Name} has no reply.", nameof(outcome)),
     };
 }

@@ -4,7 +4,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Core.Worker;
 
 /// <summary>An action that the <c>WorkerCommandQueue</c> has decided on.</summary>
-internal abstract record CommandEffect
+internal closed record CommandEffect
 {
     private CommandEffect()
     {
@@ -21,7 +21,7 @@ internal abstract record CommandEffect
 }
 
 /// <summary>The result of executing a command.</summary>
-internal abstract record CommandOutcome
+internal closed record CommandOutcome
 {
     private CommandOutcome()
     {

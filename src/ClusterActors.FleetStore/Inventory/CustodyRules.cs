@@ -199,7 +199,7 @@ internal sealed record CustodyState(ImmutableDictionary<string, TimeSpan> Orphan
 internal sealed record CustodyStep(CustodyState State, ImmutableArray<CustodyEffect> Effects);
 
 /// <summary>An action that follows from <see cref="CustodyRules"/>.</summary>
-internal abstract record CustodyEffect
+internal closed record CustodyEffect
 {
     private CustodyEffect()
     {

@@ -215,8 +215,8 @@ internal sealed class SharedLinksActor(string node, IActorRef gateway, ReplicaLe
             case BackupMessage.CloseChannel close:
                 End(channel, close.Why ?? "closed by the peer");
                 break;
-            default:
-                channel.Owner?.Tell(new PeerLinkEvents.Came(channel, received.Message, received.Bytes));
+            case var forOwner:
+                channel.Owner?.Tell(new PeerLinkEvents.Came(channel, forOwner, received.Bytes));
                 break;
         }
     }

@@ -39,6 +39,9 @@ internal sealed class CommandRouter(IActorRef authority)
                 case CommandEffect.Answer answer when _operators.Remove(answer.Ticket, out var waiting):
                     waiting.Tell(new ManagerQueries.CommandAnswer(answer.Reply));
                     break;
+                case CommandEffect.Send or CommandEffect.Answer:
+                    // The link or the operator has gone.
+                    break;
             }
         }
     }
@@ -150,7 +153,7 @@ internal sealed record CommandStep(ManagerState State, ImmutableList<CommandEffe
 }
 
 /// <summary>An action that follows from a decision about a command.</summary>
-internal abstract record CommandEffect
+internal closed record CommandEffect
 {
     private CommandEffect()
     {

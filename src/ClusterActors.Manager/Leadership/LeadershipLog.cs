@@ -14,6 +14,8 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
 
     public void Write(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
     {
+        if (CanRepeat(notice) && !IsDue(notice.ToString(), now))
+            return;
         switch (notice)
         {
             case LeadershipNotice.ElectionStarted stood:
@@ -74,34 +76,6 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
             case LeadershipNotice.DatabaseRegained:
                 log.Info("The fleet's database can be used again");
                 break;
-            default:
-                WriteThrottled(notice, newest, now);
-                break;
-        }
-    }
-
-    /// <summary>
-    /// Logs that a server was dialed under a name other than its own, so that it would not be recognized as a voter.
-    /// </summary>
-    public void WriteNameMismatch(string dialed, string name, TimeSpan now)
-    {
-        if (IsDue($"{dialed} {name}", now))
-        {
-            log.Error(
-                "The server dialed as {Address} calls itself {Name}, but a voter must have one address. "
-                    + "In clustersServer and clustersWitness, use exactly that server's clustersHost (or host) and clustersPort",
-                dialed, name);
-        }
-    }
-
-    private static string Name(VoterSet voters) => $"{string.Join(", ", voters.Voters)} with a lease of {voters.Lease.TotalSeconds:0.###} s";
-
-    private void WriteThrottled(LeadershipNotice notice, LeadershipSnapshot newest, TimeSpan now)
-    {
-        if (!IsDue(notice.ToString(), now))
-            return;
-        switch (notice)
-        {
             case LeadershipNotice.OtherVoters other:
                 log.Error(
                     "{Informant} is configured with different voters or a different lease than {Node}. "
@@ -130,6 +104,26 @@ internal sealed class LeadershipLog(ILoggingAdapter log, string node)
                 break;
         }
     }
+
+    /// <summary>
+    /// Logs that a server was dialed under a name other than its own, so that it would not be recognized as a voter.
+    /// </summary>
+    public void WriteNameMismatch(string dialed, string name, TimeSpan now)
+    {
+        if (IsDue($"{dialed} {name}", now))
+        {
+            log.Error(
+                "The server dialed as {Address} calls itself {Name}, but a voter must have one address. "
+                    + "In clustersServer and clustersWitness, use exactly that server's clustersHost (or host) and clustersPort",
+                dialed, name);
+        }
+    }
+
+    private static bool CanRepeat(LeadershipNotice notice) =>
+        notice is LeadershipNotice.OtherVoters or LeadershipNotice.NeedsReadmission or LeadershipNotice.BallotNotWritten or LeadershipNotice.FenceNotWritten
+            or LeadershipNotice.FenceRestored or LeadershipNotice.DatabaseLost or LeadershipNotice.Dropped;
+
+    private static string Name(VoterSet voters) => $"{string.Join(", ", voters.Voters)} with a lease of {voters.Lease.TotalSeconds:0.###} s";
 
     private bool IsDue(string key, TimeSpan now)
     {

@@ -158,6 +158,8 @@ internal sealed class VoterChangeActor(LeadershipGate gate) : PartActor
                     ? Reply.Failed(FailureCode.Timeout, $"the change has not finished, because {reason}. Repeat the command to finish it")
                     : Reply.Failed(FailureCode.Unreachable, $"nothing was changed, because {reason}"));
                 break;
+            case VoterChangeStep.Wait or VoterChangeStep.Propose:
+                break;
         }
     }
 

@@ -6,7 +6,7 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Manager.Leadership;
 
 /// <summary>The leader's next step in adding or removing a voter.</summary>
-internal abstract record VoterChangeStep
+internal closed record VoterChangeStep
 {
     private VoterChangeStep()
     {

@@ -55,7 +55,7 @@ internal static class LeadershipMessageWriter
             Text("to", taken.Run),
             Number("epoch", taken.Epoch),
             Number("promised", taken.Promised)),
-        _ => throw new ArgumentException($"{message.GetType().Name} cannot be written as a note.", nameof(message)),
+        WorkerRequest.Command => throw new ArgumentException("A command cannot be written as a note.", nameof(message)),
     };
 
     /// <summary>Writes a node's status as action 69.</summary>

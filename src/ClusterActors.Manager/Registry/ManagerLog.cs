@@ -75,6 +75,9 @@ internal static class ManagerLog
             case ManagerNotice.ReplyDropped dropped:
                 log.Debug("a reply on link {Link} with seq {Seq} matches no command in flight", dropped.Link, Uri.EscapeDataString(dropped.Seq ?? ""));
                 break;
+            case ManagerNotice.EventOccurred:
+                // It belongs to the events of the fleet.
+                break;
         }
     }
 
@@ -104,7 +107,7 @@ internal static class ManagerLog
 }
 
 /// <summary>An occurrence during a decision, to be logged or listed as a fleet event.</summary>
-internal abstract record ManagerNotice
+internal closed record ManagerNotice
 {
     private ManagerNotice()
     {

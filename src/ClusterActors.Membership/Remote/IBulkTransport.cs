@@ -31,7 +31,7 @@ internal interface IBulkConnection
 }
 
 /// <summary>What an <see cref="IBulkTransport"/> tells its actors.</summary>
-internal abstract record BulkEvent(Address Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression
+internal closed record BulkEvent(Address Peer) : INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     public sealed record Opened(Address Peer, IBulkConnection Connection) : BulkEvent(Peer);
 

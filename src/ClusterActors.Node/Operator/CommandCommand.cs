@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using ClusterActors.Client;
@@ -223,8 +224,8 @@ internal static class CommandLines
         ServerCommand.MoveClients => Change("clients to move", outcome),
         ServerCommand.Drain(false) => "accepts clients again",
         ServerCommand.Disconnect => $"{Clients(outcome.Closed ?? 0)} disconnected",
-        _ when outcome.Clients is { } clients => $"draining, {Clients(clients)} left",
-        _ => "draining",
+        ServerCommand.Drain => outcome.Clients is { } clients ? $"draining, {Clients(clients)} left" : "draining",
+        ServerCommand.ListClients => throw new UnreachableException("The reply to this command is a page of clients."),
     };
 
     /// <summary><c>1 client</c>, <c>2 clients</c>, <c>no client</c>.</summary>

@@ -132,7 +132,7 @@ internal static class NodeLifecycle
 }
 
 /// <summary>Why one run of a node ended.</summary>
-internal abstract record NodeExit
+internal closed record NodeExit
 {
     private NodeExit()
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Runtime.InteropServices;
 using Akka.Event;
 using ClusterActors.Actors.Configuration;
@@ -95,7 +96,7 @@ internal static class NodeRunner
         {
             NodeExit.NotStarted { Reason: var reason } => $"node {settings.Node} could not restart: {reason}; trying again in {pause.TotalSeconds:0} s",
             NodeExit.Ended { Reason: var reason } => $"node {settings.Node} has stopped: {reason}; restarting in {pause.TotalSeconds:0} s",
-            _ => "",
+            NodeExit.Graceful or NodeExit.StoreBroken => throw new UnreachableException("The node does not restart after this exit."),
         };
         Systemd.Restarting(what);
         if (settings.Log.IsJson)

@@ -9,7 +9,7 @@ namespace ClusterActors.Protocol.Backup;
 /// A message between two workers about one origin, on a link opened by <see cref="BackupStreamRequest"/> (PROTOCOL.md
 /// section 4.10). Records have the same bytes as in the log. Keys are bytes, and numbers are non-negative.
 /// </summary>
-internal abstract record BackupMessage
+internal closed record BackupMessage
 {
     /// <summary>Maximum size of a message: 16 MiB.</summary>
     public const int MaxBytes = 16 * 1024 * 1024;

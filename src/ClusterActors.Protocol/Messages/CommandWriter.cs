@@ -19,7 +19,6 @@ internal static class CommandWriter
         ServerCommand.Exchange or ServerCommand.SendEntries => 32,
         ServerCommand.Decommission => 78,
         ServerCommand.MoveClients => 91,
-        _ => throw new ArgumentException($"{command.GetType().Name} has no wire format.", nameof(command)),
     };
 
     /// <summary>Writes what follows action and seq.</summary>

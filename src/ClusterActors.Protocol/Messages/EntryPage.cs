@@ -95,7 +95,7 @@ internal static class EntryPage
 internal readonly record struct PageEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value, int Seconds);
 
 /// <summary>Selects the entries that a worker transfers (PROTOCOL.md section 4.11).</summary>
-internal abstract record EntrySelection
+internal closed record EntrySelection
 {
     private EntrySelection()
     {

@@ -53,7 +53,7 @@ internal sealed partial record GroupMessage
     public bool IsPlain => Operation == GroupOperation.Send && Connection.Length == 0 && Except.IsEmpty;
 }
 
-internal abstract partial record GroupContent
+internal closed partial record GroupContent
 {
     /// <summary>Requests the receiver's members of a group. See <see cref="GroupCodec.WriteRoster"/> for the answer.</summary>
     /// <param name="Group">Name of the group.</param>

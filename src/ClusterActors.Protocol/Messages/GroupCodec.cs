@@ -137,8 +137,6 @@ internal static partial class GroupCodec
             case GroupContent.StoreChanged:
                 Write(writer, StoreChangedKind);
                 break;
-            default:
-                throw new ArgumentException($"{content?.GetType().Name} cannot be written.", nameof(content));
         }
 
         return writer.WrittenSpan.ToArray();

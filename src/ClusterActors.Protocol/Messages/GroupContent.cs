@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>Group traffic between workers: the content of action 31 <c>for=groups</c> (PROTOCOL.md section 4.13).</summary>
-internal abstract partial record GroupContent
+internal closed partial record GroupContent
 {
     private GroupContent()
     {

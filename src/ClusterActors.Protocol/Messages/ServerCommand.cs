@@ -4,7 +4,7 @@ using System.Text;
 namespace ClusterActors.Protocol.Messages;
 
 /// <summary>A command that a manager sends to a running worker (PROTOCOL.md section 4.4).</summary>
-internal abstract record ServerCommand
+internal closed record ServerCommand
 {
     private ServerCommand()
     {
@@ -185,7 +185,6 @@ internal static class ServerCommandWords
                 $"exchange {to} {ToWords(which)}{(position.Length == 0 ? "" : $" behind {Wording.Quote(position)}")}",
             ServerCommand.ListClients(var which, _, _) => $"clients {which.ToWords()}".TrimEnd(),
             ServerCommand.Disconnect(var which, _) => $"disconnect {which.ToWords()}",
-            _ => throw new ArgumentException($"{command.GetType().Name} has no text format.", nameof(command)),
         };
     }
 
@@ -193,7 +192,6 @@ internal static class ServerCommandWords
     {
         EntrySelection.ByPrefix(var prefix) => $"--data {Wording.Quote(prefix)}",
         EntrySelection.ByKeys(var keys) => $"--keys {Wording.Quote(keys.Text)}",
-        _ => throw new ArgumentException($"{which.GetType().Name} has no text format.", nameof(which)),
     };
 
     private static string Words(string word, int number) => string.Create(CultureInfo.InvariantCulture, $"{word} {number}");

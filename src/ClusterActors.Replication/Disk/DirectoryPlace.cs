@@ -118,18 +118,17 @@ internal sealed partial record DirectoryPlace(string Directory, long SegmentByte
     public OriginLog OpenLog(LogPoint applied, ILoggingAdapter log)
     {
         var directory = LogIn(Directory);
-        switch (OriginLog.Open(directory, Log, applied.Sequence))
+        var opened = OriginLog.Open(directory, Log, applied.Sequence) switch
         {
-            case LogOpening.Opened opened:
-                if (opened.Cut is { } cut)
-                    log.Warning("The end of the log was torn by a crash and has been truncated: {Tail}", cut);
-                return opened.Log;
-            case LogOpening.Damaged damaged:
-                throw new StoreBrokenException($"{damaged.Damage}. Acknowledged writes may be missing from there on, so the store is not served");
-            default:
-                throw new StoreBrokenException(
-                    $"the store's log is missing from {directory}. Restore it, or move {Directory} away to start with an empty store");
-        }
+            LogOpening.Opened found => found,
+            LogOpening.Damaged damaged =>
+                throw new StoreBrokenException($"{damaged.Damage}. Acknowledged writes may be missing from there on, so the store is not served"),
+            LogOpening.Missing => throw new StoreBrokenException(
+                $"the store's log is missing from {directory}. Restore it, or move {Directory} away to start with an empty store"),
+        };
+        if (opened.Cut is { } cut)
+            log.Warning("The end of the log was torn by a crash and has been truncated: {Tail}", cut);
+        return opened.Log;
     }
 
     private StoreMetadata Load()
@@ -141,7 +140,7 @@ internal sealed partial record DirectoryPlace(string Directory, long SegmentByte
             Stored<StoreMetadata>.Damaged { Newer: { } newer } => throw newer,
             Stored<StoreMetadata>.Damaged damaged => throw new StoreBrokenException(
                 $"{file.FilePath} cannot be used: {damaged.Reason}. It records the store's term, so the store cannot be opened safely without it"),
-            _ => throw new StoreBrokenException(
+            Stored<StoreMetadata>.Missing => throw new StoreBrokenException(
                 $"{file.FilePath} is missing, but the directory contains data. Restore the file, or move {Directory} away to start with an empty store"),
         };
     }

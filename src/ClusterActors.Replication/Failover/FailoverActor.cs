@@ -351,6 +351,9 @@ internal sealed class FailoverActor : PartActor
             case BackupMessage.Fetched fetched when node == _from.Node:
                 HandleFetched(fetched);
                 break;
+            case var _:
+                // A failover asks only for fences and records.
+                break;
         }
     }
 

@@ -34,7 +34,6 @@ internal sealed class RegisterClient(IActorRef gateway, string origin, IActorRef
                 RegisterOutcome.Value value => Check(new RegisterAnswer.Found(value.Revision, OriginRegister.Parse(value.Text))),
                 RegisterOutcome.Conflict conflict => Check(new RegisterAnswer.Conflict(conflict.Revision, OriginRegister.Parse(conflict.Text))),
                 RegisterOutcome.Unavailable unavailable => new RegisterAnswer.Unavailable(unavailable.Reason),
-                _ => null,
             };
         }
         catch (FormatException error)

@@ -298,7 +298,7 @@ internal sealed class PrimaryReplicas : IDisposable
             case PrimaryEffect.Changed changed:
                 LogChange(changed);
                 break;
-            default:
+            case PrimaryEffect.RenewOwnership or PrimaryEffect.End:
                 End = effect;
                 break;
         }

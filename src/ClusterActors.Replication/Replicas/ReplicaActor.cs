@@ -321,10 +321,10 @@ internal sealed class ReplicaActor : PartActor
             case BackupMessage.Snapshot or BackupMessage.Release:
                 received.Link.Tell(new PeerLinkCommands.Close("this primary has opened a newer link; reconnect"));
                 break;
-            default:
-                if (received.Message is BackupMessage.FetchEntries { After.IsEmpty: true })
+            case var read:
+                if (read is BackupMessage.FetchEntries { After.IsEmpty: true })
                     _disk.ApplyThrough(_state.Committed);
-                if (_storeReader.Answer(received.Link, received.Message) is { } answer)
+                if (_storeReader.Answer(received.Link, read) is { } answer)
                     received.Link.Tell(new PeerLinkCommands.Send(answer));
                 break;
         }

@@ -165,7 +165,7 @@ internal sealed record FailoverState
 internal sealed record Succession(string Primary, bool IsPlanned);
 
 /// <summary>An action of a failover. Effects are executed in order.</summary>
-internal abstract record FailoverEffect
+internal closed record FailoverEffect
 {
     private FailoverEffect()
     {
@@ -233,7 +233,7 @@ internal abstract record FailoverEffect
 }
 
 /// <summary>An input to <see cref="FailoverRules"/>.</summary>
-internal abstract record FailoverInput
+internal closed record FailoverInput
 {
     private FailoverInput()
     {

@@ -129,7 +129,7 @@ internal sealed record Ownership(long Number, ReplicaId Primary, ReplicaSet Set)
 }
 
 /// <summary>The result of a register query.</summary>
-internal abstract record RegisterAnswer
+internal closed record RegisterAnswer
 {
     private RegisterAnswer()
     {

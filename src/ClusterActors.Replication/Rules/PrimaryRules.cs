@@ -39,34 +39,26 @@ internal static class PrimaryRules
             return PrimaryStep.Of(state);
         if (now - state.TickedAt > state.Rules.DeadAfter)
             state = Resume(state, now);
-        switch (input)
+        return input switch
         {
-            case PrimaryInput.Tick:
-                return Pass(PrimaryStep.Of(state with { TickedAt = now }), now);
+            PrimaryInput.Tick => Pass(PrimaryStep.Of(state with { TickedAt = now }), now),
 
             // These two inputs arrive with every batch, and only advance the commit point.
-            case PrimaryInput.Wrote wrote:
-                return PrimaryStep.Of(Commit(state with { Log = wrote.Log }));
-            case PrimaryInput.Answered { Answer.Verdict: ReplicaVerdict.Accepted } has:
-                return PrimaryStep.Of(Commit(HandleReply(state, has, now)));
-            case PrimaryInput.Answered answered:
-                return Pass(PrimaryStep.Of(HandleReply(state, answered, now)), now);
-            case PrimaryInput.Linked linked when state.Streams.TryGetValue(linked.Node, out var stream):
-                return Pass(PrimaryStep.Of(state.With(Streaming.Linked(stream, state.Log))), now);
-            case PrimaryInput.Lost lost when state.Streams.TryGetValue(lost.Node, out var stream):
-                return Pass(PrimaryStep.Of(state.With(Streaming.Lost(stream, now))), now);
-            case PrimaryInput.Loaded loaded when state.Streams.TryGetValue(loaded.Node, out var stream):
-                return PrimaryStep.Of(state.With(Streaming.Loaded(stream, loaded.Point)));
-            case PrimaryInput.RegisterAnswered answered:
-                return Pass(SetChange.HandleRegisterAnswer(PrimaryStep.Of(state), answered.Answer, now), now);
-            case PrimaryInput.WorkersKnown known:
-                return Pass(PrimaryStep.Of(Placement.Choose(state, known, now)), now);
-            case PrimaryInput.Fenced fenced when fenced.Ownership > Math.Max(state.Promised, state.Term.Ownership):
-                return PrimaryStep.Of(state)
-                    .Save(state with { Promised = fenced.Ownership, Outbid = Math.Max(state.Outbid, fenced.Ownership), ContestedSince = now });
-            default:
-                return Pass(PrimaryStep.Of(state), now);
-        }
+            PrimaryInput.Wrote wrote => PrimaryStep.Of(Commit(state with { Log = wrote.Log })),
+            PrimaryInput.Answered { Answer.Verdict: ReplicaVerdict.Accepted } has => PrimaryStep.Of(Commit(HandleReply(state, has, now))),
+            PrimaryInput.Answered answered => Pass(PrimaryStep.Of(HandleReply(state, answered, now)), now),
+            PrimaryInput.Linked linked when state.Streams.TryGetValue(linked.Node, out var stream) =>
+                Pass(PrimaryStep.Of(state.With(Streaming.Linked(stream, state.Log))), now),
+            PrimaryInput.Lost lost when state.Streams.TryGetValue(lost.Node, out var stream) =>
+                Pass(PrimaryStep.Of(state.With(Streaming.Lost(stream, now))), now),
+            PrimaryInput.Loaded loaded when state.Streams.TryGetValue(loaded.Node, out var stream) =>
+                PrimaryStep.Of(state.With(Streaming.Loaded(stream, loaded.Point))),
+            PrimaryInput.RegisterAnswered answered => Pass(SetChange.HandleRegisterAnswer(PrimaryStep.Of(state), answered.Answer, now), now),
+            PrimaryInput.WorkersKnown known => Pass(PrimaryStep.Of(Placement.Choose(state, known, now)), now),
+            PrimaryInput.Fenced fenced when fenced.Ownership > Math.Max(state.Promised, state.Term.Ownership) => PrimaryStep.Of(state)
+                .Save(state with { Promised = fenced.Ownership, Outbid = Math.Max(state.Outbid, fenced.Ownership), ContestedSince = now }),
+            PrimaryInput.Linked or PrimaryInput.Lost or PrimaryInput.Loaded or PrimaryInput.Fenced => Pass(PrimaryStep.Of(state), now),
+        };
     }
 
     /// <summary>The primary was blocked and could not read replies. That time does not count against its replicas (rule B10).</summary>

@@ -143,7 +143,7 @@ internal sealed record PrimaryState
 }
 
 /// <summary>An action of a primary. Effects are executed in order.</summary>
-internal abstract record PrimaryEffect
+internal closed record PrimaryEffect
 {
     private PrimaryEffect()
     {
@@ -188,7 +188,7 @@ internal abstract record PrimaryEffect
 }
 
 /// <summary>An input to <see cref="PrimaryRules"/>.</summary>
-internal abstract record PrimaryInput
+internal closed record PrimaryInput
 {
     private PrimaryInput()
     {

@@ -15,7 +15,7 @@ internal static class SetChange
         {
             RegisterAnswer.Found found => (found.Revision, found.Value),
             RegisterAnswer.Conflict conflict => (conflict.Revision, conflict.Value),
-            _ => (0, null),
+            RegisterAnswer.Unavailable => (0, null),
         };
         if (value is null)
             return step.With(state with { Register = null, Failures = state.Failures + 1, NextQueryAt = now + state.Rules.RetryDelay(state.Failures + 1) });

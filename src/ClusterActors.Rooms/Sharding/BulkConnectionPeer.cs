@@ -142,6 +142,8 @@ internal sealed class BulkConnectionPeer(Address address, ICanTell link, IActorR
             case BulkEvent.Closed closed when closed.Connection == _connection:
                 Reconnect();
                 return true;
+            case BulkEvent.Drained or BulkEvent.Received or BulkEvent.Refused or BulkEvent.Closed:
+                break;
         }
 
         Flush();

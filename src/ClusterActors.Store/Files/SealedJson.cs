@@ -163,7 +163,7 @@ internal static class JsonMembers
 
 /// <summary>The result of loading a file.</summary>
 /// <typeparam name="T">The type of its content.</typeparam>
-internal abstract record Stored<T>
+internal closed record Stored<T>
     where T : class
 {
     private Stored()

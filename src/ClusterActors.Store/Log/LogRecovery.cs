@@ -128,7 +128,7 @@ internal sealed class LogRecovery(ILogDisk disk, LogOptions options, long commit
 }
 
 /// <summary>The result of opening a log.</summary>
-internal abstract record LogOpening
+internal closed record LogOpening
 {
     private LogOpening()
     {

@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace ClusterActors.Transport.Tls;
 
 /// <summary>The TLS role and options of a connection (RFC 8446).</summary>
-internal abstract record TlsRole
+internal closed record TlsRole
 {
     /// <summary>Whether the peer's first byte decides if the connection uses TLS.</summary>
     internal virtual bool CanBePlain => false;

@@ -31,7 +31,7 @@ internal sealed class TlsSession : IDisposable
         {
             TlsRole.Listener listener => _tls.AuthenticateAsServerAsync(listener.Options),
             TlsRole.Public open => _tls.AuthenticateAsServerAsync(open.Options),
-            _ => _tls.AuthenticateAsClientAsync(TlsRole.Dialer.Options),
+            TlsRole.Dialer => _tls.AuthenticateAsClientAsync(TlsRole.Dialer.Options),
         });
     }
 

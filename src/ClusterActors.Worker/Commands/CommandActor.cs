@@ -177,7 +177,8 @@ internal sealed class CommandActor : PartActor
             ServerCommand.MoveClients => _mover,
             ServerCommand.Exchange or ServerCommand.SendEntries => _exchange,
             ServerCommand.ListClients or ServerCommand.Disconnect => _clients,
-            _ => _worker,
+            ServerCommand.AddThreads or ServerCommand.RemoveThreads or ServerCommand.OpenPort or ServerCommand.ClosePort
+                or ServerCommand.Drain or ServerCommand.SetLogLevel => _worker,
         };
         if (executor is null)
         {

@@ -100,7 +100,6 @@ internal sealed class EntryTransfer(IDataStore store, TimeProvider time, IActorR
     {
         EntrySelection.ByPrefix(var prefix) => store.Keys(prefix, position),
         EntrySelection.ByKeys(var keys) => keys.Behind(position),
-        _ => throw new ArgumentException($"{which.GetType().Name} selects nothing.", nameof(which)),
     };
 
     /// <summary>Counts the selected entries; <see langword="null"/> if counting takes too long.</summary>

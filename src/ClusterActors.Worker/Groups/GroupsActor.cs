@@ -414,7 +414,7 @@ internal sealed class GroupsActor : PartActor
                 _messageHistory.Delays.Add(now - TimeSpan.FromMilliseconds(delay.Age), now);
                 received.Reply("");
                 break;
-            default:
+            case null or GroupContent.Gap or GroupContent.Withheld:
                 received.Reply(ExchangeReply.Failed(FailureCode.OutOfRange, "the group request is malformed or from a newer version"));
                 break;
         }

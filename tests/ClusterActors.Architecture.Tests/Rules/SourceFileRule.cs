@@ -60,7 +60,7 @@ internal static partial class SourceFileRule
     private static partial Regex Region();
 
     [GeneratedRegex(
-        @"^(?:(?:public|internal|file|static|sealed|abstract|readonly|ref|unsafe|partial) )*(?:(?:class|struct|interface|enum|record(?: struct| class)?) (?<name>\w+)|delegate [^\s(]+ (?<name>\w+))",
+        @"^(?:(?:public|internal|file|static|sealed|abstract|closed|readonly|ref|unsafe|partial) )*(?:(?:class|struct|interface|enum|record(?: struct| class)?) (?<name>\w+)|delegate [^\s(]+ (?<name>\w+))",
         RegexOptions.Multiline)]
     private static partial Regex TopLevelType();
 }

@@ -76,9 +76,11 @@ internal sealed class RegisterReplicaActor : UntypedActor
                 return null;
             case Stored<RegisterReplica>.Damaged damaged:
                 return SetAside(damaged.Reason);
-            default:
-                return RegisterReplica.Empty;
+            case Stored<RegisterReplica>.Missing:
+                break;
         }
+
+        return RegisterReplica.Empty;
     }
 
     // The other voters have the same registers, and the leader replicates them here again.
@@ -123,18 +125,17 @@ internal static class RegisterReplicaRules
         var promised = Math.Max(replica.Promised, ballot.Promised);
         if (request.Epoch < promised)
             return (replica, CreateAck(request, self, promised));
-        switch (request)
+        if (request is RegisterReplicaRequest.Read && replica.Promised != request.Epoch)
+            replica = replica with { Promised = request.Epoch };
+        return request switch
         {
-            case RegisterReplicaRequest.Read read:
-                replica = replica.Promised == read.Epoch ? replica : replica with { Promised = read.Epoch };
-                return (replica, Page(replica, read, self));
-            case RegisterReplicaRequest.Write write when write.Run == self.Run && replica.Promised == write.Epoch:
-                return (Store(replica, write), CreateAck(write, self, write.Epoch));
-            case RegisterReplicaRequest.Settle settle when settle.Run == self.Run && replica.Promised == settle.Epoch:
-                return (MarkWhole(replica, settle), CreateAck(settle, self, settle.Epoch));
-            default:
-                return (replica, CreateAck(request, self, Math.Min(replica.Promised, request.Epoch - 1)));
-        }
+            RegisterReplicaRequest.Read read => (replica, Page(replica, read, self)),
+            RegisterReplicaRequest.Write write when write.Run == self.Run && replica.Promised == write.Epoch =>
+                (Store(replica, write), CreateAck(write, self, write.Epoch)),
+            RegisterReplicaRequest.Settle settle when settle.Run == self.Run && replica.Promised == settle.Epoch =>
+                (MarkWhole(replica, settle), CreateAck(settle, self, settle.Epoch)),
+            RegisterReplicaRequest.Write or RegisterReplicaRequest.Settle => (replica, CreateAck(request, self, Math.Min(replica.Promised, request.Epoch - 1))),
+        };
     }
 
     private static RegisterReplicaReply.Acknowledged CreateAck(RegisterReplicaRequest request, ManagerRun self, long promised) =>
@@ -218,7 +219,7 @@ internal sealed record RegisterReplica
 /// <c>Promised</c> is the highest epoch at which the voter was read. If it equals <c>Epoch</c>, the request is done and
 /// durable. If it is higher, there is a newer leader. If it is lower, the voter must be read first.
 /// </remarks>
-internal abstract record RegisterReplicaReply(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised) : LeadershipMessage(From, Set)
+internal closed record RegisterReplicaReply(ManagerRun From, VoterSetId Set, string Run, long Seq, long Epoch, long Promised) : LeadershipMessage(From, Set)
 {
     /// <summary>
     /// One page of the voter's registers, in ordinal order of their names. <c>More</c> is true if further pages follow.
@@ -240,7 +241,7 @@ internal abstract record RegisterReplicaReply(ManagerRun From, VoterSetId Set, s
 /// A register request from the leader to a voter (PROTOCOL.md section 4.8). It may be lost, delayed or duplicated.
 /// <c>Seq</c> is unique within an epoch.
 /// </summary>
-internal abstract record RegisterReplicaRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
+internal closed record RegisterReplicaRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
     /// <summary>
     /// Reads the <see cref="RegisterReplicaReply.Page"/> that follows the name <c>After</c>, or the first page if that is

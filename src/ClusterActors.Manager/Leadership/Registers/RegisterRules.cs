@@ -41,7 +41,7 @@ internal static class RegisterRules
             RegisterReplicaReply.Page page when open is RegisterReplicaRequest.Read => Read(step, replica, page),
             RegisterReplicaReply.Acknowledged when open is RegisterReplicaRequest.Write write => Stored(step, replica, write, now),
             RegisterReplicaReply.Acknowledged when open is RegisterReplicaRequest.Settle => Settled(step, replica, now),
-            _ => step,
+            RegisterReplicaReply.Page or RegisterReplicaReply.Acknowledged => step,
         };
         return AskVoters(step, now);
     }
@@ -171,7 +171,7 @@ internal static class RegisterRules
 }
 
 /// <summary>An action that results from a decision. Effects run in order.</summary>
-internal abstract record RegisterEffect
+internal closed record RegisterEffect
 {
     private RegisterEffect()
     {

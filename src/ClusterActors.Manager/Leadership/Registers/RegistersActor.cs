@@ -155,6 +155,9 @@ internal sealed class RegistersActor : PartActor
             case RegisterEffect.Found found:
                 Write(found);
                 break;
+            case RegisterEffect.Answer:
+                // The requester has gone.
+                break;
         }
     }
 

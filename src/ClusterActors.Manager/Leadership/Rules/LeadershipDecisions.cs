@@ -75,7 +75,7 @@ internal static class LeadershipDecisions
 }
 
 /// <summary>An input to the leadership state machine.</summary>
-internal abstract record LeadershipInput
+internal closed record LeadershipInput
 {
     private LeadershipInput()
     {
@@ -165,7 +165,7 @@ internal abstract record LeadershipInput
 }
 
 /// <summary>An action that results from a decision. Effects run in order.</summary>
-internal abstract record LeadershipEffect
+internal closed record LeadershipEffect
 {
     private LeadershipEffect()
     {

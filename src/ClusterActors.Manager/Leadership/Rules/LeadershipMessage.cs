@@ -3,10 +3,10 @@ namespace ClusterActors.Manager.Leadership.Rules;
 /// <summary>A message of the leader election protocol (rules A1 to A16 in src/ClusterActors.Manager/RULES.md).</summary>
 /// <param name="From">The sender's run.</param>
 /// <param name="Set">The voter set that the sender uses.</param>
-internal abstract record LeadershipMessage(ManagerRun From, VoterSetId Set);
+internal closed record LeadershipMessage(ManagerRun From, VoterSetId Set);
 
 /// <summary>A request to a voter, which sends at most one <see cref="VoterReply"/>. <c>Seq</c> is unique within a run.</summary>
-internal abstract record VoterRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
+internal closed record VoterRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
     /// <summary>Asks whether the voter would grant a <see cref="Vote"/>. Changes no state (A7).</summary>
     public sealed record PreVote(ManagerRun From, VoterSetId Set, long Seq, long Epoch, long? Released) : VoterRequest(From, Set, Seq, Epoch);
@@ -58,7 +58,7 @@ internal enum VoterRefusal
 }
 
 /// <summary>Propagates a newer voter set.</summary>
-internal abstract record VoterSetMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
+internal closed record VoterSetMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
 {
     /// <summary>Requests the receiver's voter set, which is newer than the sender's.</summary>
     public sealed record Ask(ManagerRun From, VoterSetId Set) : VoterSetMessage(From, Set);
@@ -68,7 +68,7 @@ internal abstract record VoterSetMessage(ManagerRun From, VoterSetId Set) : Lead
 }
 
 /// <summary>Exchanged between voters so that each knows the incarnations of the others (A6).</summary>
-internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
+internal closed record IncarnationMessage(ManagerRun From, VoterSetId Set) : LeadershipMessage(From, Set)
 {
     /// <summary>First contact: a voter that is not yet admitted asks the receiver to persist its incarnation <c>Id</c>.</summary>
     public sealed record Confirm(ManagerRun From, VoterSetId Set, string Id) : IncarnationMessage(From, Set);
@@ -100,7 +100,7 @@ internal abstract record IncarnationMessage(ManagerRun From, VoterSetId Set) : L
 }
 
 /// <summary>A request from the leader to a worker. The fence checks all kinds alike. <c>Seq</c> is unique within a run.</summary>
-internal abstract record WorkerRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
+internal closed record WorkerRequest(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : LeadershipMessage(From, Set)
 {
     /// <summary>Claims the worker, which then rejects older epochs. Precedes every command of an epoch (A5).</summary>
     public sealed record Claim(ManagerRun From, VoterSetId Set, long Seq, long Epoch) : WorkerRequest(From, Set, Seq, Epoch);

@@ -3,7 +3,7 @@ using ClusterActors.Manager.Leadership.Database;
 namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>A leadership event of this node that should be logged.</summary>
-internal abstract record LeadershipNotice
+internal closed record LeadershipNotice
 {
     private LeadershipNotice()
     {

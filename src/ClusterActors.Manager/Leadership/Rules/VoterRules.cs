@@ -1,3 +1,5 @@
+using ClusterActors.Manager.Leadership.Registers;
+
 namespace ClusterActors.Manager.Leadership.Rules;
 
 /// <summary>How a voter replies to candidates, leaders and workers that lost their fence.</summary>
@@ -17,7 +19,8 @@ internal static class VoterRules
             VoterRequest.PreVote ask => step.Send(ask.From.Node, Reply(state, voter, ask, JudgePreVote(state, voter, ask, now))),
             VoterRequest.Vote ask => Vote(step, voter, ask, now),
             VoterRequest.Renew renewal => Renew(step, voter, renewal, now),
-            _ => step.Send(request.From.Node, Reply(state, voter, request, state.Rules.MayAnswer(voter.Ballot) ? VoterRefusal.None : VoterRefusal.NotAdmitted)),
+            VoterRequest.GetPromised =>
+                step.Send(request.From.Node, Reply(state, voter, request, state.Rules.MayAnswer(voter.Ballot) ? VoterRefusal.None : VoterRefusal.NotAdmitted)),
         };
     }
 
@@ -217,23 +220,16 @@ internal static class Inbox
         if (message.Set != step.State.Voters.Id)
             return HandleOtherVoterSet(step, message, now);
 
-        switch (message)
+        return message switch
         {
-            case VoterRequest request:
-                return VoterRequestHandler.Receive(step.With(step.State.ObserveEpoch(request.Epoch)), received, now);
-            case IncarnationMessage:
-                return VoterRequestHandler.Receive(step, received, now);
-            case VoterReply reply:
-                return HandleReply(step, reply, now);
-            case Transfer transfer:
-                return Election.HandleTransfer(step, transfer, now);
-            case WorkerRequest request:
-                return Fencing.Receive(step, request, now);
-            case WorkerReply reply:
-                return LeaderRules.HandleWorkerReply(step, reply, now);
-            default:
-                return step;
-        }
+            VoterRequest request => VoterRequestHandler.Receive(step.With(step.State.ObserveEpoch(request.Epoch)), received, now),
+            IncarnationMessage => VoterRequestHandler.Receive(step, received, now),
+            VoterReply reply => HandleReply(step, reply, now),
+            Transfer transfer => Election.HandleTransfer(step, transfer, now),
+            WorkerRequest request => Fencing.Receive(step, request, now),
+            WorkerReply reply => LeaderRules.HandleWorkerReply(step, reply, now),
+            VoterSetMessage or RegisterReplicaRequest or RegisterReplicaReply => step,
+        };
     }
 
     private static LeadershipStep HandleReply(LeadershipStep step, VoterReply reply, TimeSpan now)

@@ -24,7 +24,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// count=18&amp;sha256=[64 hex digits]              SHA-256 of the first line, and of the last line of each section
 /// </code>
 /// </summary>
-internal abstract record FileHeader
+internal closed record FileHeader
 {
     /// <summary>The maximum length of a line, including its line feed.</summary>
     public const int MaxBytes = 1024;
