@@ -46,9 +46,6 @@ internal static class PeerLinkCommands
 
         /// <summary>This worker's <c>authority.lease</c>, if its own primaries will use the link too.</summary>
         internal TimeSpan? Lease { get; init; }
-
-        /// <summary>Whether the owner answers <see cref="BackupMessage.Pause"/>.</summary>
-        internal bool CanPause { get; init; }
     }
 
     /// <summary>Refuses a <see cref="PeerLinkEvents.Offered"/> link.</summary>

@@ -48,9 +48,6 @@ internal sealed record MemberSetup(Config Defaults, Func<Config?, Config> Merge,
 /// <summary>The Akka.Cluster roles that tell what a member can do.</summary>
 internal static class MemberRoles
 {
-    /// <summary>Only version 0.16 reads this role. It asks no member without it for a lease.</summary>
-    public const string Leases = "fleet:leases";
-
     /// <summary>The member runs rooms or users' actors.</summary>
     public const string Host = "fleet:host";
 

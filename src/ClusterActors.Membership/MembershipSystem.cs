@@ -40,7 +40,7 @@ internal sealed class MembershipSystem : IDisposable
     {
         _node = node;
         _lease = settings.Authority.Lease;
-        _roles = settings.RunsWorker ? [MemberRoles.Leases, MemberRoles.Activity] : [MemberRoles.Leases];
+        _roles = settings.RunsWorker ? [MemberRoles.Activity] : [];
         _tls = settings.Security is { AsksForProof: true } security ? new FleetTls(security.Accepted(SecretKind.Fleet)) : null;
         try
         {

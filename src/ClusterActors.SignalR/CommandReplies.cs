@@ -11,7 +11,7 @@ namespace ClusterActors.SignalR;
 /// <remarks>
 /// A refusal is a prefix, the reason, and <c>(CODE; may have happened)</c> with either part optional. The application's words are enclosed
 /// on both sides, so they cannot be taken for anything else. Only <see cref="PrefixWithProof"/> tells a client that its attempt has changed
-/// nothing. SignalR's text for an exception can begin with the same proof, which clients of version 0.16 ignore there.
+/// nothing. SignalR's text for an exception can begin with the same proof.
 /// The tests of both clients list the texts in command-histories.json.
 /// </remarks>
 internal static partial class CommandReplies

@@ -195,7 +195,7 @@ internal sealed class PartitionSlot(int number, PartitionsOptions options, Store
             Accept(replica ?? StartReplica());
 
         void Accept(IActorRef store) =>
-            offered.Link.Tell(new PeerLinkCommands.Accept(store, options.Stores.Node) { CanPause = offered.Use == StreamUse.Read });
+            offered.Link.Tell(new PeerLinkCommands.Accept(store, options.Stores.Node));
 
         void Refuse(string code, string msg) => offered.Link.Tell(new PeerLinkCommands.Refuse(code, msg));
     }

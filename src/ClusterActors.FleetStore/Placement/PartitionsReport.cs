@@ -34,7 +34,6 @@ internal sealed record PartitionsReport(string Node, string Address)
     public string[]? Unreachable { get; init; }
 
     /// <summary>The <see cref="Ownership.Rank"/> of the newest entry that it knows of each partition.</summary>
-    /// <remarks>It is sent even if it is empty. A leader of version 0.16 sends no registers while a report lacks it.</remarks>
     public long[]? Ranks { get; init; }
 
     /// <summary>Those entries, for the partitions whose registers the voters have lost.</summary>

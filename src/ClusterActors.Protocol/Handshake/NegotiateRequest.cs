@@ -20,7 +20,7 @@ internal sealed record NegotiateRequest(string HubPath, string Query, string? Le
     private const int TokenLength = 22;
     private const char BeforeLease = '.';
 
-    // Version 0.16 sends and reads both names. The second is for applications that use the first themselves.
+    // Version 0.17 sends and reads both names. The second is for applications that use the first themselves.
     private const string LeaseName = "lease";
     private const string OtherLeaseName = "clusteractors-lease";
 

@@ -73,9 +73,6 @@ internal sealed record GroupRoster(int Count, ImmutableArray<string> Users, Immu
 
 internal static partial class GroupCodec
 {
-    /// <summary>The answer to <see cref="GroupContent.Interest"/>. Version 0.16 sends no close to a worker that omits it.</summary>
-    public const string KnowsOperations = "operations";
-
     private const byte OperationsKind = 8;
     private const byte RosterKind = 9;
 

@@ -92,7 +92,7 @@ internal sealed record ServerReport
     public bool Draining { get; init; }
 
     /// <summary>
-    /// Whether the worker is being decommissioned; <see langword="null"/> if its version supports neither that nor custody.
+    /// Whether the worker is being decommissioned; <see langword="null"/> if it does not report that.
     /// Parameter <c>decommissioned</c> (extension), 0 or 1.
     /// </summary>
     public bool? Decommissioned { get; init; }

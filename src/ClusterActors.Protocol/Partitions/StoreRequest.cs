@@ -23,7 +23,7 @@ internal sealed record StoreRequest(long Id, StoreOperation Operation, int Parti
     /// <summary>The time to live in milliseconds, for put and add; 0 for no expiry.</summary>
     public long LifetimeMs { get; init; }
 
-    /// <summary>The bytes after which the page of a list may end; 0 for the most. It travels as the lifetime, which version 0.16 ignores in a list.</summary>
+    /// <summary>The bytes after which the page of a list may end; 0 for the most. It travels as the lifetime.</summary>
     public long PageBytes
     {
         get => LifetimeMs;

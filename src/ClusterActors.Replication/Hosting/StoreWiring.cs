@@ -81,8 +81,6 @@ internal static class StoreWiring
         yield return new Parameter("node", accept.Node);
         if (accept.IsShared)
             yield return new Parameter("shared", "1");
-        if (accept.CanPause)
-            yield return new Parameter("pause", "1");
         if (accept.Lease is { } lease)
             yield return new Parameter("lease", ((int)lease.TotalMilliseconds).ToString(CultureInfo.InvariantCulture));
     }

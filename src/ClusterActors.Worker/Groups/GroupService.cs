@@ -163,7 +163,7 @@ internal sealed partial class GroupService(IActorRef groups, GroupsSettings sett
     /// <summary>Reports a gap to a group on all workers, after the messages sent before.</summary>
     /// <param name="name">Its <see cref="GroupName"/>.</param>
     /// <param name="age">The age of the newest message that may be lost. A worker whose first member joined later is not affected.</param>
-    /// <remarks>It travels as a close, which is the form that version 0.16 sends and reads.</remarks>
+    /// <remarks>It travels as a close, which is the form that version 0.17 sends and reads.</remarks>
     public async Task ReportGapAsync(string name, TimeSpan age)
     {
         var message = new GroupMessage(name, true, "Messages were lost. Reconnect and catch up."u8.ToArray())

@@ -423,7 +423,7 @@ internal sealed class GroupsActor : PartActor
     private ExchangeReply ApplyInterest(GroupPeer? peer, GroupContent.Interest interest, TimeSpan now)
     {
         if (peer is null)
-            return GroupCodec.KnowsOperations;
+            return "";
         var isTaken = peer.ApplyInterest(interest, now);
         if (!peer.HasAnswered || interest.Number == 0)
         {
@@ -431,9 +431,7 @@ internal sealed class GroupsActor : PartActor
             _publisher.Retry(peer);
         }
 
-        return isTaken
-            ? GroupCodec.KnowsOperations
-            : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
+        return isTaken ? "" : ExchangeReply.Failed(FailureCode.Conflict, "an earlier part of the group list is missing; restart with number 0");
     }
 
     private void Deliver(ExchangeLinkEvents.RequestReceived received, ImmutableArray<GroupMessage> messages)

@@ -45,7 +45,7 @@ public class DowningSpecs
 
     [Theory]
     [InlineData(2, true, 5, 1)]
-    [InlineData(0, true, 5, 6)] // it runs version 0.8
+    [InlineData(0, true, 5, 6)] // its grant names no epoch
     [InlineData(1, true, 5, 6)] // another leader may have granted it a lease since
     [InlineData(2, false, 5, 6)] // it needs no confirmation from a manager without rooms
     [InlineData(0, true, 8, 9)] // its leases were longer

@@ -18,17 +18,15 @@ public enum Omission
 
 /// <summary>
 /// Runs a host beside each node of a <see cref="LeaseSimulation"/>, as <see cref="LeaseActor"/> does. Besides that simulation's faults, links
-/// between members are cut in one direction, and messages are delayed. A mixed fleet also has nodes of version 0.8.
+/// between members are cut in one direction, and messages are delayed.
 /// </summary>
 internal sealed class MemberSimulation
 {
-    private sealed class Host(LeaseSimulation.Node node, LeaseSimulation fleet, string key, bool isOld) : TimeProvider
+    private sealed class Host(LeaseSimulation.Node node, LeaseSimulation fleet, string key) : TimeProvider
     {
         public LeaseSimulation.Node Node => node;
 
         public string Key => key;
-
-        public bool IsOld => isOld;
 
         public TimeSpan Now => node.Clock(fleet.Now);
 
@@ -58,16 +56,14 @@ internal sealed class MemberSimulation
     private readonly List<Host> _hosts = [];
     private readonly Random _random;
     private readonly Omission _omission;
-    private readonly bool _isMixed;
     private bool _hasFaults;
     private int _joined;
 
-    public MemberSimulation(int seed, int nodes, double maxDrift, Omission omission = Omission.None, bool isMixed = false, bool mixesLeases = false)
+    public MemberSimulation(int seed, int nodes, double maxDrift, Omission omission = Omission.None, bool mixesLeases = false)
     {
         Fleet = new LeaseSimulation(seed, nodes, maxDrift: maxDrift, mixesLeases: mixesLeases);
         _random = new Random(seed);
         _omission = omission;
-        _isMixed = isMixed;
     }
 
     public LeaseSimulation Fleet { get; }
@@ -110,7 +106,7 @@ internal sealed class MemberSimulation
     // A member that was downed returns as a new one.
     private void Join(LeaseSimulation.Node node)
     {
-        var joined = new Host(node, Fleet, $"member {++_joined}", _isMixed && _random.Next(2) == 0)
+        var joined = new Host(node, Fleet, $"member {++_joined}")
         {
             MaxLease = _omission == Omission.MembersLimitTheirLeases ? null : node.State.ConfiguredLease,
         };
@@ -146,7 +142,6 @@ internal sealed class MemberSimulation
         var view = LeaderView.Of(gate);
         return _omission switch
         {
-            _ when host.IsOld => new LeaderView(view.Epoch, view.Lease),
             Omission.LeaderLimitsItsOwnLease => view with { OwnLeaseFrom = null },
             Omission.HandoverIsNoExpiry => view with { ExpiredEpoch = view.Epoch - 1 },
             Omission.LateLeaderWaitsAgain => view with { LateUntil = null },
@@ -189,10 +184,10 @@ internal sealed class MemberSimulation
         else
         {
             host.Downing = host.Downing.Grant(to.Key, 0, host.Now);
-            host.Lease = host.IsOld ? host.Lease : host.Lease.Leading(host.Now);
+            host.Lease = host.Lease.Leading(host.Now);
             if (host.Downing.Members[to.Key].IsRevoked)
                 return;
-            reply = view.Grant(0, request, isOwn: host == to) with { Epoch = host.IsOld ? 0 : view.Epoch.Value };
+            reply = view.Grant(0, request, isOwn: host == to) with { Epoch = view.Epoch.Value };
         }
 
         Send(host, to, () =>

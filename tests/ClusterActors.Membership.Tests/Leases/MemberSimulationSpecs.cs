@@ -73,7 +73,7 @@ public class MemberSimulationSpecs(ITestOutputHelper output)
     {
         foreach (var seed in seeds)
         {
-            var members = new MemberSimulation(seed, nodes: 2 + (seed % 3), MaxDrift, isMixed: seed % 2 == 1);
+            var members = new MemberSimulation(seed, nodes: 2 + (seed % 3), MaxDrift);
             members.RunWithFaults();
 
             Assert.True(members.Violation is null, $"seed {seed}: {members.Violation}");

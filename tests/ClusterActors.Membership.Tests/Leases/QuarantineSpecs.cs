@@ -15,7 +15,7 @@ public sealed class QuarantineSpecs() : ActorKit(MembershipKit.ConfigOf("leader"
     [InlineData(false)]
     public async Task A_node_that_was_removed_before_its_welcome_ends_its_actor_system(bool isHost)
     {
-        var roles = ConfigurationFactory.ParseString($"akka.cluster.roles = [\"{(isHost ? MemberRoles.Host : MemberRoles.Leases)}\"]");
+        var roles = ConfigurationFactory.ParseString($"akka.cluster.roles = [\"{(isHost ? MemberRoles.Host : MemberRoles.Activity)}\"]");
         var system = ActorSystem.Create("fleet", roles.WithFallback(MembershipKit.ConfigOf("joining")));
         var (cluster, joining) = (Cluster.Get(Sys), Cluster.Get(system));
         try

@@ -16,7 +16,7 @@ internal enum FleetPast
 }
 
 /// <summary>
-/// Voters that meet for the first time (A16), some of which may run version 0.11. A fleet with a past has an earlier leader outside the
+/// Voters that meet for the first time (A16). A fleet with a past has an earlier leader outside the
 /// voters. It is cut off, and its last renewal was acknowledged just before the simulation begins.
 /// </summary>
 internal sealed class Founding
@@ -26,13 +26,9 @@ internal sealed class Founding
     // The validity of 0.6 L on the slowest clock.
     private const long EarlierLeaderActsUntil = Simulation.Lease * 3 / 4;
 
-    private readonly bool[] _isOldVersion;
-
     public Founding(FleetShape shape, SimulatedNode[] nodes, Random random)
     {
         Past = random.Next(2) == 0 ? FleetPast.None : shape.Witness ? FleetPast.WipedVoters : FleetPast.SingleVoter;
-        var mayBeMixed = random.Next(3) == 0;
-        _isOldVersion = [.. nodes.Select(node => mayBeMixed && shape.IsVoter(node.Index) && random.Next(2) == 0)];
         foreach (var node in nodes)
             node.Prepare(null, null);
 
@@ -48,16 +44,10 @@ internal sealed class Founding
 
     public FleetPast Past { get; }
 
-    public bool IsMixed => _isOldVersion.Contains(true);
-
     /// <summary>Whether a leader has acted sooner than the silence of A3 would have allowed.</summary>
     public bool HasActedEarly { get; private set; }
 
     public bool EarlierLeaderActs(long time) => Past != FleetPast.None && time < EarlierLeaderActsUntil;
-
-    /// <summary>A voter of version 0.11 behaves like one that is never fresh: it omits the field, and ignores that of the others.</summary>
-    public LeadershipState AsVersionOf(SimulatedNode node, LeadershipState state) =>
-        _isOldVersion[node.Index] && state.Voter is { MayBeInNewFleet: true } voter ? state with { Voter = voter with { MayBeInNewFleet = false } } : state;
 
     /// <summary>Checks a node after each of its steps.</summary>
     public void Look(SimulatedNode node, long time)

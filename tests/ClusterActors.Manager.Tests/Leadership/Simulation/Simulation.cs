@@ -231,7 +231,7 @@ internal sealed class Simulation
 
     private void Follow(SimulatedNode node, LeadershipState? before, LeadershipStep step)
     {
-        var state = Founding?.AsVersionOf(node, step.State) ?? step.State;
+        var state = step.State;
         if (state.LeaderState is { } holding && holding.Epoch != before?.LeaderState?.Epoch)
         {
             node.LastWon = holding.Epoch;

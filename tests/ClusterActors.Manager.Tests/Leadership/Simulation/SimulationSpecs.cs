@@ -66,7 +66,7 @@ public class SimulationSpecs(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Only_a_new_fleet_without_voters_of_version_0_11_elects_before_a_lease_has_passed()
+    public void Only_a_new_fleet_elects_before_a_lease_has_passed()
     {
         var bend = Bend.None with { MeetsFirst = true };
         var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4;
@@ -82,11 +82,10 @@ public class SimulationSpecs(ITestOutputHelper output)
         }
 
         var early = fleets.Where(fleet => fleet.HasActedEarly).ToList();
-        var fresh = fleets.Count(fleet => fleet is { Past: FleetPast.None, IsMixed: false });
+        var fresh = fleets.Count(fleet => fleet.Past == FleetPast.None);
         output.WriteLine($"{early.Count} of {fresh} new fleets elected early, in {seeds} seeds");
-        Assert.All(early, fleet => Assert.Equal((FleetPast.None, false), (fleet.Past, fleet.IsMixed)));
+        Assert.All(early, fleet => Assert.Equal(FleetPast.None, fleet.Past));
         Assert.True(early.Count > fresh / 2, $"only {early.Count} of {fresh} new fleets elected early");
-        Assert.Contains(fleets, fleet => fleet is { Past: FleetPast.None, IsMixed: true });
         Assert.Equal(Enum.GetValues<FleetPast>(), fleets.Select(fleet => fleet.Past).Distinct().Order());
         Assert.Contains(typeof(LeadershipNotice.NeedsReadmission), noted);
     }

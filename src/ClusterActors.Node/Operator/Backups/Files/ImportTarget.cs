@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text;
 using ClusterActors.Client;
 using ClusterActors.Protocol.Data;
@@ -133,14 +132,7 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
         if (!store.IsServed || AddressOf(view.Workers.FirstOrDefault(worker => worker.Node == store.Primary)) is not { } address)
             throw new NoWorkerException(FleetData.NoteOf(store) ?? "it has no reachable primary");
         Primary = store.Primary;
-        try
-        {
-            return await ForwardingLink.OpenAsync(address, name, fleet.Console.By, fleet.Settings, Time, cancellation);
-        }
-        catch (WorkerUnreachableException refusal) when (refusal.Status == (int)HttpStatusCode.BadRequest)
-        {
-            throw new TransferException($"{Primary} runs version 0.16 or older. Upgrade it, or import with the program of its version.", refusal);
-        }
+        return await ForwardingLink.OpenAsync(address, name, fleet.Console.By, fleet.Settings, Time, cancellation);
     }
 
     /// <summary>Connects to the first worker that accepts the link.</summary>
