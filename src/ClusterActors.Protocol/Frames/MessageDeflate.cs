@@ -15,7 +15,6 @@ internal static class MessageDeflate
     private const int MinCompressedPayload = 128;
     private const int ChunkSize = 16 * 1024;
     private const byte CompressedBit = 0x40;
-    private const string Truncated = "a compressed message is truncated";
 
     // The end of each message, which the sender omits (section 7.2.1).
     private static ReadOnlySpan<byte> Flushed => [0x00, 0x00, 0xff, 0xff];
@@ -81,46 +80,43 @@ internal static class MessageDeflate
     internal static string? Inflate(ReadOnlySpan<byte> payload, int maxBytes, ref FragmentBuffer message, out int code)
     {
         code = CloseCode.InvalidPayload;
-        var input = ArrayPool<byte>.Shared.Rent(payload.Length + End.Length);
+        using var decoder = new DeflateDecoder();
         var chunk = ArrayPool<byte>.Shared.Rent(ChunkSize);
         try
         {
-            payload.CopyTo(input);
-            End.CopyTo(input.AsSpan(payload.Length));
-            using var stream = new CompressedInput(input, payload.Length);
-            using var inflate = new DeflateStream(stream, CompressionMode.Decompress);
-            while (inflate.Read(chunk, 0, ChunkSize) is > 0 and var count)
+            OperationStatus status;
+            do
             {
-                // In a complete message the added bytes belong to empty blocks.
-                if (stream.ReadPastPayload > 0)
-                    return Truncated;
-                if (count > maxBytes - message.Length)
+                status = decoder.Decompress(payload, chunk, out var read, out var written);
+                if (written > maxBytes - message.Length)
                 {
                     code = CloseCode.TooBig;
                     return $"a decompressed message exceeds the limit of {maxBytes} bytes";
                 }
 
-                message.Append(chunk.AsSpan(0, count));
+                message.Append(chunk.AsSpan(0, written));
+                payload = payload[read..];
             }
+            while (status == OperationStatus.DestinationTooSmall);
 
-            return stream.ReadPastPayload switch
+            return status switch
             {
                 // A final block ends the stream within the payload, and one byte of padding may follow it (section 7.2.3.4).
-                < -1 => "a compressed message has data after its final block",
-                <= 0 => null,
-                var added => !stream.IsExhausted && (added == Flushed.Length || added == End.Length) ? null : Truncated,
+                OperationStatus.Done => payload.Length > 1 ? "a compressed message has data after its final block" : null,
+                OperationStatus.NeedMoreData => EndsWithEmptyBlocks(decoder, chunk) ? null : "a compressed message is truncated",
+                _ => "a compressed message cannot be decompressed",
             };
-        }
-        catch (InvalidDataException)
-        {
-            return "a compressed message cannot be decompressed";
         }
         finally
         {
-            ArrayPool<byte>.Shared.Return(input);
             ArrayPool<byte>.Shared.Return(chunk);
         }
     }
+
+    // In a complete message the added bytes belong to empty blocks.
+    private static bool EndsWithEmptyBlocks(DeflateDecoder decoder, Span<byte> scratch) =>
+        decoder.Decompress(End, scratch, out var read, out var written) == OperationStatus.Done
+        && written == 0 && (read == Flushed.Length || read == End.Length);
 
     // The window has 8 to 15 bits, written without leading zeros and optionally in quotes (section 7.1.2.2).
     private static bool IsAcceptable(string[] parameter) => parameter switch
@@ -130,23 +126,4 @@ internal static class MessageDeflate
             (value is ['"', .. var quoted, '"'] ? quoted : value) is "8" or "9" or "10" or "11" or "12" or "13" or "14" or "15",
         _ => false,
     };
-
-    /// <summary>
-    /// A payload followed by <see cref="End"/>. <see cref="DeflateStream"/> does not report whether or where its input ended properly,
-    /// so the last bytes are handed over one at a time and counted.
-    /// </summary>
-    private sealed class CompressedInput(byte[] input, int payloadLength) : MemoryStream(input, 0, payloadLength + End.Length, writable: false)
-    {
-        /// <summary>How many bytes were read after the payload; negative while some of the payload is unread.</summary>
-        public int ReadPastPayload => (int)Position - payloadLength;
-
-        /// <summary>Whether the decompressor has requested more than there is.</summary>
-        public bool IsExhausted { get; private set; }
-
-        public override int Read(byte[] buffer, int offset, int count)
-        {
-            IsExhausted = Position == Length;
-            return base.Read(buffer, offset, Math.Min(count, Math.Max(1, -ReadPastPayload - 2)));
-        }
-    }
 }

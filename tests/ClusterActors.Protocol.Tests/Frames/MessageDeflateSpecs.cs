@@ -62,6 +62,14 @@ public class MessageDeflateSpecs
     }
 
     [Fact]
+    public void A_message_that_ends_near_the_end_of_a_chunk_is_complete() => Assert.All(Enumerable.Range((16 * 1024) - 3, 520), size =>
+    {
+        using var reader = new FrameReader(Rules);
+
+        Assert.Equal(size, reader.Read(Write(Opcode.Binary, new byte[size]), out _).Payload.Length);
+    });
+
+    [Fact]
     public void A_decompression_bomb_is_rejected_by_its_decompressed_size()
     {
         using var reader = new FrameReader(Rules);
