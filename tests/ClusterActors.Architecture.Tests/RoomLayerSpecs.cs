@@ -14,7 +14,7 @@ public class RoomLayerSpecs
 
     private static readonly string[][] Features =
     [
-        ["Access", "Alarms", "History", "Jobs", "Keys", "OneWay", "Projections", "Subscribers", "Watching"],
+        ["Access", "Alarms", "History", "Jobs", "Keys", "OneWay", "Projections", "Subscribers", "Tables", "Watching"],
         ["Memory", "Turns"],
         ["Features"],
     ];

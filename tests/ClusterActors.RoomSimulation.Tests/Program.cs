@@ -10,7 +10,10 @@ namespace ClusterActors.RoomSimulation.Tests;
 internal static class Program
 {
     /// <summary>The number of seeds that CI runs. A search of that many must reach every rare path.</summary>
-    public const int DefaultSeeds = 180;
+    public const int DefaultSeeds = 220;
+
+    /// <summary>So many at the end of those are about tables.</summary>
+    public const int TableSeeds = 40;
 
     public const string UntilFailure = "--until-failure";
 

@@ -48,7 +48,8 @@ internal sealed class Scenario(World world)
         world.Weather.IsStormy = true;
         for (var actions = dice.Between(8, 40); actions > 0; actions--)
         {
-            await Scheduler.DelayAsync(dice.Spread(1, longestPause));
+            // The faults must also reach a purge.
+            await Scheduler.DelayAsync(world.Settings.IsAboutTables && actions == 6 ? dice.Between(25_000, 32_000) : dice.Spread(1, longestPause));
             world.Users.Act();
             world.Operator.Act();
             world.Faults.AimAtAction();

@@ -14,12 +14,14 @@ internal sealed class World
         Dice = new Dice(seed);
         Scheduler = new Scheduler(Dice);
         Journal = new Journal(Scheduler, keepsJournal);
-        Settings = new Settings(Dice, isAboutAccess: seed % 6 == 0);
+        var isAboutTables = (seed - 1) % Program.DefaultSeeds >= Program.DefaultSeeds - Program.TableSeeds;
+        Settings = new Settings(Dice, isAboutAccess: seed % 6 == 0 && !isAboutTables, isAboutTables);
         Weather = new Weather(Dice, Scheduler);
         Plans = new Plans(Dice, Scheduler, Settings);
         Table = new Table(Journal);
         Ledger = new Ledger(this);
         Contents = new StoreContents(this);
+        TableContents = new TableContents(this);
         Messages = new Messages(this);
         Starts = new Starts(this);
         Sweeps = new Sweeps(this);
@@ -50,6 +52,8 @@ internal sealed class World
     public Ledger Ledger { get; }
 
     public StoreContents Contents { get; }
+
+    public TableContents TableContents { get; }
 
     public Messages Messages { get; }
 

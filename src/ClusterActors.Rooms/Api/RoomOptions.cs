@@ -34,6 +34,13 @@ public sealed class RoomOptions
     /// <remarks>A view may always have <see cref="MaxCallBytes"/>.</remarks>
     public int MaxStateBytes { get; set; } = 512 * 1024;
 
+    /// <summary>The maximum size of all tables of a room together, 1 byte to 1 GiB. The default is 64 MiB.</summary>
+    /// <remarks>
+    /// A row counts with its JSON, its key, the name of its table and about 40 bytes. A room above the limit still loads, and can shrink.
+    /// A running room needs about three times the size of its tables in memory.
+    /// </remarks>
+    public int MaxTableBytes { get; set; } = 64 << 20;
+
     /// <summary>How many streams, such as watches, one hub connection may have open, at least 1. The default is 2,000.</summary>
     /// <remarks>A further stream is refused with the code <c>too-many</c>.</remarks>
     public int MaxStreamsPerConnection { get; set; } = 2000;
@@ -96,6 +103,7 @@ public sealed class RoomOptions
         Check(nameof(MailboxSize), MailboxSize, 1, 10_000),
         Check(nameof(MaxCallBytes), MaxCallBytes, 1, 100_000),
         Check(nameof(MaxStateBytes), MaxStateBytes, 1, 512 * 1024),
+        Check(nameof(MaxTableBytes), MaxTableBytes, 1, 1 << 30),
         Check(nameof(MaxStreamsPerConnection), MaxStreamsPerConnection, 1, int.MaxValue),
         Check(nameof(MaxSendAttempts), MaxSendAttempts, 1, int.MaxValue),
         Check(nameof(MaxJobFailures), MaxJobFailures, 1, int.MaxValue),

@@ -23,6 +23,9 @@ internal interface ILoadedRoom
     /// <summary>The history, whether or not it is written yet.</summary>
     HistoryLog History { get; set; }
 
+    /// <summary>The stored form of the tables, whether or not it is written yet.</summary>
+    TableLog TableLog { get; set; }
+
     /// <summary>The jobs, whether or not they are written yet.</summary>
     ImmutableDictionary<string, Job> Jobs { get; }
 }

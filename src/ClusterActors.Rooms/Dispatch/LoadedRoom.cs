@@ -37,6 +37,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     private object? _loadedState = load.State?.Value;
     private StateLayout? _layout = load.State?.Layout;
     private ImmutableDictionary<string, RoomTimer> _timers = NoTimers;
+    private LoadedTables _tables = load.Tables ?? LoadedTables.Empty(type.Code.Tables.Count);
     private RoomObject? _object;
     private RoomKeys? _keys = keys;
     private long _recheckAt;
@@ -53,6 +54,9 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     /// <summary>Why the stored room cannot be read. Until it is deleted, nothing else may run or be written.</summary>
     public string? Problem { get; private set; } = load.Problem;
 
+    /// <inheritdoc cref="LoadResult.LacksMemory"/>
+    public bool LacksMemory { get; } = load.LacksMemory;
+
     /// <summary>Completes when the user's last object has been disposed of. It never fails.</summary>
     public Task ObjectEnded { get; private set; } = Task.CompletedTask;
 
@@ -68,6 +72,12 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         set => _record = _record with { History = value };
     }
 
+    public TableLog TableLog
+    {
+        get => _record.Tables;
+        set => _record = _record with { Tables = value };
+    }
+
     public ImmutableDictionary<string, Job> Jobs
     {
         get => _record.Jobs;
@@ -75,7 +85,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     }
 
     /// <summary>The rows of each table, whether or not they are written yet.</summary>
-    public ImmutableArray<RowTree> Tables { get; private set; } = [.. type.Code.Tables.Select(_ => RowTree.Empty)];
+    public ImmutableArray<RowTree> Tables => _tables.Rows;
 
     /// <inheritdoc cref="RoomRecord.Unfinished"/>
     public ImmutableDictionary<string, UnfinishedTurn> Unfinished
@@ -98,8 +108,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     /// <summary>The name of the alarm that is due next; <see langword="null"/> if a timer comes first. Something must be due.</summary>
     public string? DueAlarm => FirstAlarm == NextDue && _record.FirstDue is var first ? FirstOf(_record.Alarms.Where(alarm => alarm.Value.Due == first)) : null;
 
-    /// <summary>Whether the room was deleted, and the segments of its history are yet to be removed. That needs none of its code.</summary>
-    public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, History.IsInUse: true };
+    /// <summary>Whether the room was deleted, and the segments of its history or its tables are yet to be removed. That needs none of its code.</summary>
+    public bool HasOnlyGarbage => _record is { IsEmpty: true, MustContinue: false, MayHaveSegments: true };
 
     public RoomRecord Committed { get; set; } = load.Record;
 
@@ -229,13 +239,12 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
         IsStarted = true;
         MustStart = false;
-        if (!Tables.IsEmpty)
-            Tables = turn.Tables.Rows;
         var changesAlarms = turn.Alarms != _record.Alarms;
         var changesRecord = changesAlarms || turn.State is not null;
         if (changesAlarms)
             _record = _record with { Alarms = turn.Alarms };
         changesRecord |= ApplyHistoryAndJobs(turn);
+        changesRecord |= !Tables.IsEmpty && ApplyTables(turn);
         if (turn.State is { } state)
         {
             _record = _record with { State = state, StateVersion = type.State!.Version, Naming = type.State.NamingOf(_layout) };
@@ -293,7 +302,7 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
         Dispose();
     }
 
-    /// <summary>Removes the state, alarms, history and jobs, and the user's object. The receipts, the keys and the relations remain.</summary>
+    /// <summary>Removes the state, alarms, history, rows and jobs, and the user's object. The receipts, the keys and the relations remain.</summary>
     /// <param name="isForced">Whether an operator asks for it. That also drops the undelivered one-way calls, which may be stuck.</param>
     public void Delete(bool isForced = false)
     {
@@ -307,10 +316,11 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             PublishedAt = _record.PublishedAt,
             Relations = Relations,
             History = History.Deleted(),
+            Tables = TableLog.Deleted(),
         };
         if (Problem is not null)
             Projected?.DeliverAgain();
-        Tables = [.. Tables.Select(_ => RowTree.Empty)];
+        _tables = LoadedTables.Empty(Tables.Length);
         _loadedState = null;
         _layout = null;
         Problem = null;
@@ -341,6 +351,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
     public ProjectedRoom.Save? PrepareWrite(bool isMoving, bool hasMessages)
     {
         Relations = Relations.Trimmed(_context.Clock.Now);
+        if (TableLog.HasRows && !isMoving)
+            TableLog = TableLog.Planned(_context.Node.Now);
         _record = _record.Reindexed(_context.Node.Now, _recheckAt, isMoving).Marked();
         if (hasMessages)
             _record = _record with { PublishedAt = _context.Clock.Now };
@@ -380,7 +392,8 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
             Alarms = _record.Alarms,
             Timers = _timers,
             Jobs = _record.Jobs,
-            Rows = Tables,
+            LoadedTables = _tables,
+            WhyNoMemory = features.Memory.WhyNoGrowth,
         };
 
     /// <summary>Keeps the object for the remaining departures, and for nothing else.</summary>
@@ -422,6 +435,15 @@ internal sealed class LoadedRoom(RoomFeatures features, RoomType type, RoomKey k
 
         // The limits of an empty history need no write of their own, if each start sets them.
         return changesJobs || history.IsInUse || turn.Kind != TurnKind.Start;
+    }
+
+    private bool ApplyTables(RoomTurn turn)
+    {
+        (_tables, var log) = turn.Tables.Change(TableLog);
+        if (ReferenceEquals(log, TableLog))
+            return false;
+        TableLog = log;
+        return true;
     }
 
     // Only the first object gets it, because that object may change it in place.

@@ -4,17 +4,19 @@ using ClusterActors.Rooms.History;
 using ClusterActors.Rooms.Jobs;
 using ClusterActors.Rooms.OneWay;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Tables;
 
 namespace ClusterActors.Rooms.Dispatch;
 
 /// <summary>
 /// What a room does beside its turns, because its durable record says so: it delivers one-way calls, checks its subscribers, stores its
-/// history and runs its jobs. It belongs to one <see cref="Lifecycle.RoomActor"/>, and is created when the record first needs it.
+/// history and its rows, and runs its jobs. It belongs to one <see cref="Lifecycle.RoomActor"/>, and is created when the record first needs it.
 /// </summary>
 internal sealed class RoomChores(RoomFeatures features, LoadedRoom room, IActorRef actor) : IDisposable
 {
     private readonly RoomCourier _courier = new(features.Context, room, actor);
     private readonly HistoryArchivist _archivist = new(features.Context, features.Segments, room, actor);
+    private readonly TableCompactor _compactor = new(features.Context, room, actor);
     private bool _isBusy;
 
     public SubscriberCheck Subscribers { get; } = new(features.Context, features.Subscriptions, room, actor);
@@ -22,7 +24,7 @@ internal sealed class RoomChores(RoomFeatures features, LoadedRoom room, IActorR
     public RunningJobs Jobs { get; } = new(features.Context, features.Jobs, room, actor);
 
     /// <summary>Whether the room must stay in memory for work that has begun.</summary>
-    public bool IsRunning => _archivist.IsRunning || Jobs.IsRunning;
+    public bool IsRunning => _archivist.IsRunning || _compactor.IsRunning || Jobs.IsRunning;
 
     /// <summary>Handles a message that one of the parts has sent to the actor.</summary>
     /// <param name="message">The message.</param>
@@ -38,6 +40,9 @@ internal sealed class RoomChores(RoomFeatures features, LoadedRoom room, IActorR
                 return _courier.End(late);
             case HistoryArchivist.Ended ended when isOpen:
                 return _archivist.End(ended);
+            case TableCompactor.Ended ended when isOpen:
+                _compactor.End(ended);
+                return true;
             case RunningJobs.Ended ended:
                 Jobs.End(ended);
                 break;
@@ -58,17 +63,20 @@ internal sealed class RoomChores(RoomFeatures features, LoadedRoom room, IActorR
         var isSending = _courier.Continue();
         Subscribers.Continue();
         _archivist.Continue();
+        _compactor.Continue();
         if (!room.IsHeld)
             Jobs.Continue();
         var history = room.History;
         var committed = room.Committed.History;
-        SetBusy(isSending || _archivist.IsRunning || ((history.IsInUse || committed.IsInUse) && !ReferenceEquals(history, committed)));
+        var isCompacting = room.TableLog.HasChores || room.Committed.Tables.HasChores;
+        SetBusy(isSending || isCompacting || _archivist.IsRunning || ((history.IsInUse || committed.IsInUse) && !ReferenceEquals(history, committed)));
     }
 
     /// <summary>Stops the work. The room's next actor repeats it.</summary>
     public void Dispose()
     {
         _courier.Dispose();
+        _compactor.Dispose();
         Jobs.Cancel();
         SetBusy(false);
     }

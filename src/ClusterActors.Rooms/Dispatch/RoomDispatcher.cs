@@ -8,6 +8,7 @@ using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Tables;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Turns;
 using ClusterActors.Rooms.Types;
@@ -104,7 +105,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     private bool CanBeginTurn => _turns.Current is null
         && (_due.IsDue || _mailbox.Next is not null || WatchersNeedTurn)
-        && !Outbox.IsFull && !Loaded.History.IsLagging && _guard is not { IsWriting: true };
+        && !Outbox.IsFull && !_turns.IsLagging && _guard is not { IsWriting: true };
 
     /// <summary>Whether there are views to compute, or timers to start for the watchers.</summary>
     private bool WatchersNeedTurn => _watchers is { IsEmpty: false }
@@ -130,6 +131,10 @@ internal sealed class RoomDispatcher : IDisposable
             case WorkGate.ImportBegun when _mailbox.MayAct():
                 PrepareMove();
                 _mailbox.Close(RoomStatus.Retry, WorkGate.ImportProblem);
+                break;
+            case TableCompactor.Ended { Loss: { } loss } ended when _mailbox.IsOpen && Loaded.TableLog.Drafts.Any(draft => draft.Id == ended.Step):
+                // The next actor finds out whether the segment is lost, or a later actor has removed it (R22).
+                Discard(loss);
                 break;
             case WorkGate.Opened:
                 Loaded.Release();
@@ -284,6 +289,10 @@ internal sealed class RoomDispatcher : IDisposable
             JobAnswers.Recover(this);
         if (IndexEntry.WorkMarker.For(Loaded.Record)?.Due != Loaded.Record.Marker?.Due)
             Outbox.RequestWrite();
+
+        // Each write plans the flush and the merge that are due.
+        if (!ReferenceEquals(Loaded.TableLog.Planned(Context.Node.Now), Loaded.TableLog))
+            Outbox.RequestWrite();
     }
 
     // After a failed write, either record may be the stored one.
@@ -293,7 +302,12 @@ internal sealed class RoomDispatcher : IDisposable
     private void ServeWithoutCode()
     {
         _mailbox.AnswerOutOfOrder(request => request.Body.Kind == RequestKind.Delete && TryAnswerWithoutTurn(request));
-        if (Loaded.Problem is { } cause)
+        if (Loaded is { LacksMemory: true, Problem: { } shortage })
+        {
+            Context.Monitor.Failed(Loaded.Type, Loaded.Key.Id, "admit", shortage);
+            _mailbox.Close(RoomStatus.Overloaded, shortage);
+        }
+        else if (Loaded.Problem is { } cause)
         {
             var problem = $"The stored state cannot be read, and is left unchanged: {cause}";
             Context.Monitor.Failed(Loaded.Type, Loaded.Key.Id, "read", problem);
@@ -348,7 +362,7 @@ internal sealed class RoomDispatcher : IDisposable
 
     private void ServeChores()
     {
-        if ((_chores is not null || Loaded.Record.MustContinue || Loaded.History.IsInUse) && _mailbox.MayAct())
+        if ((_chores is not null || Loaded.Record.MustContinue || Loaded.Record.MayHaveSegments) && _mailbox.MayAct())
             (_chores ??= new RoomChores(Features, Loaded, _actor)).Continue();
     }
 

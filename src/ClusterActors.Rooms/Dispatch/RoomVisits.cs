@@ -30,6 +30,9 @@ internal sealed class RoomVisits(LoadedRoom room, LiveRoom live, RoomOutbox outb
 
     private Stage _stage;
 
+    /// <summary>Whether changes wait for the first admitted visitor.</summary>
+    public bool PostponesWrite => _stage == Stage.Unwritten;
+
     /// <summary>Notes a turn that has ended in any way, before its results are held for a write.</summary>
     public void Note(RoomTurn turn)
     {

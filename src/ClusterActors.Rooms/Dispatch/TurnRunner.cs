@@ -29,6 +29,9 @@ internal sealed class TurnRunner(RoomContext context, LoadedRoom room, LiveRoom 
     /// <summary>When <see cref="CancelIfLate"/> is due, as in <see cref="RoomClock.Now"/>.</summary>
     public long NextCheck => Current is { } turn && !IsLate ? turn.Deadline : _abandonAt;
 
+    /// <summary>Whether turns must wait for segments. They cannot if the write that leads to those waits for a turn.</summary>
+    public bool IsLagging => room.Record.IsLagging && _visits is not { PostponesWrite: true };
+
     private bool IsLate => _abandonAt != CheckTimer.Never;
 
     private RoomMonitor Monitor => context.Monitor;

@@ -7,21 +7,10 @@ using ClusterActors.Rooms.Storage;
 namespace ClusterActors.Rooms.History;
 
 /// <summary>Keeps the segments of histories as <see cref="SegmentRecords"/>. Thread-safe.</summary>
-/// <remarks>
-/// A write can arrive long after its actor was replaced, and must not bring back an entry that was erased or removed meanwhile (R4):
-/// <list type="number">
-/// <item>The writer claims the segment: it reads the version of its record, or creates one without entries.</item>
-/// <item>It checks that it still is the room's current actor. Any later actor therefore finds the claim.</item>
-/// <item>It writes the entries only if the record has that version. Writing or removing the segment changes the version.</item>
-/// </list>
-/// </remarks>
 internal sealed class SegmentStore(RoomContext context)
 {
     /// <summary>A segment with the version of its record.</summary>
     private sealed record Found(HistorySegment Segment, string Version);
-
-    /// <summary>A segment to write, and the version that its record must have.</summary>
-    private sealed record Claim(RoomKey Key, HistorySegment Segment, string Version);
 
     /// <summary>A read that readers can share. One whose log no longer has an edit must not get a segment from before that edit.</summary>
     private readonly record struct SharedRead(RoomKey Key, long Revision, int PendingEdits);
@@ -29,12 +18,7 @@ internal sealed class SegmentStore(RoomContext context)
     // Replacements can make a segment grow. Beyond this size, it is halved before it is changed again.
     private const int MaxBytes = 256 * 1024;
 
-    private const string Contended = "The room is also running elsewhere, and writes its history there.";
-
     private static readonly HistorySegment None = new("", 0, []);
-
-    // A removal finds a segment only through the earlier ones of its block, so the claim of one that a crash has left unwritten must last.
-    private static readonly TimeSpan ClaimLifetime = TimeSpan.FromDays(30);
 
     private readonly ConcurrentDictionary<SharedRead, Lazy<Task<IReadOnlyList<HistoryItem>>>> _reading = new();
 
@@ -53,9 +37,7 @@ internal sealed class SegmentStore(RoomContext context)
         if (segments.Count == 0)
             return;
         var claims = await Task.WhenAll(segments.Select(segment => ClaimAsync(room.Key, segment, cancellation))).ConfigureAwait(false);
-        await room.RequireCurrentAsync(cancellation).ConfigureAwait(false);
-        await Task.WhenAll(claims.Select(claim => ReplaceAsync(claim.Key, JsonOf(claim.Segment), claim.Version, cancellation)))
-            .ConfigureAwait(false);
+        await SegmentRecords.WriteClaimedAsync(Store, room, claims, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Makes edits in the segments of one block.</summary>
@@ -88,7 +70,8 @@ internal sealed class SegmentStore(RoomContext context)
                 items[number - start] = items[number - start].Edited(edit);
             }
             while (waiting.Count > 0 && waiting.Peek().Key <= segment.Last && MiddleOf(edited) is null);
-            await ReplaceAsync(SegmentRecords.KeyOf(room.Key, log.Id, start), JsonOf(edited), version, cancellation).ConfigureAwait(false);
+            await SegmentRecords.ReplaceAsync(Store, SegmentRecords.KeyOf(room.Key, log.Id, start), JsonOf(edited), version, cancellation)
+                .ConfigureAwait(false);
         }
 
         // A later actor may have trimmed or deleted those entries.
@@ -121,7 +104,7 @@ internal sealed class SegmentStore(RoomContext context)
         if (MiddleOf(segment with { First = block.From }) is { } middle)
             await RemoveAsync(room, block with { From = middle }, cancellation).ConfigureAwait(false);
         if (!await SegmentRecords.TryRemoveAsync(Store, key, stored.Version, cancellation).ConfigureAwait(false))
-            throw new InvalidOperationException(Contended);
+            throw new InvalidOperationException(SegmentRecords.Contended);
     }
 
     private static byte[] JsonOf(HistorySegment segment) => JsonSerializer.SerializeToUtf8Bytes(segment, RoomRelations.Format);
@@ -145,19 +128,19 @@ internal sealed class SegmentStore(RoomContext context)
         }
     }
 
-    private async Task<Claim> ClaimAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
+    private async Task<SegmentRecords.Claim> ClaimAsync(RoomKey room, HistorySegment segment, CancellationToken cancellation)
     {
         var key = SegmentRecords.KeyOf(room, segment.Id, segment.First);
         var empty = JsonOf(segment with { Items = [], Claimed = segment.Items.Count });
-        if (await Store.TryWriteAsync(key, empty, expected: null, ClaimLifetime, cancellation).ConfigureAwait(false) is { } version)
-            return new Claim(key, segment, version);
+        if (await SegmentRecords.TryClaimAsync(Store, key, empty, cancellation).ConfigureAwait(false) is { } version)
+            return new(key, JsonOf(segment), version);
 
         // An earlier attempt has claimed or written the same segment, or the room was restored from a backup that is older than this segment.
         // The edits in it then stay. The time tells whether an entry is the same.
-        var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false) ?? throw new InvalidOperationException(Contended);
+        var stored = await Store.ReadAsync(key, cancellation).ConfigureAwait(false) ?? throw new InvalidOperationException(SegmentRecords.Contended);
         var others = ItemsOf(stored);
         var items = segment.Items.Select((item, index) => others.ElementAtOrDefault(index) is { } other && other.Time == item.Time ? item.Edited(other) : item);
-        return new Claim(key, segment with { Items = [.. items] }, stored.Version);
+        return new(key, JsonOf(segment with { Items = [.. items] }), stored.Version);
     }
 
     /// <summary>Goes from the start of a segment to the segment that has an entry, and halves that until it has room to grow.</summary>
@@ -172,7 +155,7 @@ internal sealed class SegmentStore(RoomContext context)
             if (MiddleOf(segment) is { } middle)
             {
                 await WriteAsync(room, [segment.From(middle)], cancellation).ConfigureAwait(false);
-                await ReplaceAsync(key, JsonOf(segment.Before(middle)), stored!.Version, cancellation).ConfigureAwait(false);
+                await SegmentRecords.ReplaceAsync(Store, key, JsonOf(segment.Before(middle)), stored!.Version, cancellation).ConfigureAwait(false);
             }
             else if (number <= segment.Last)
             {
@@ -185,12 +168,6 @@ internal sealed class SegmentStore(RoomContext context)
         }
 
         return null;
-    }
-
-    private async Task ReplaceAsync(RoomKey key, byte[] json, string? version, CancellationToken cancellation)
-    {
-        if (await Store.TryWriteAsync(key, json, version, lifetime: null, cancellation).ConfigureAwait(false) is null)
-            throw new InvalidOperationException(Contended);
     }
 
     private async Task<IReadOnlyList<HistoryItem>> ReadOnceAsync(SharedRead read)

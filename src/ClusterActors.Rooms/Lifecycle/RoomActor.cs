@@ -12,6 +12,7 @@ using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Subscribers;
+using ClusterActors.Rooms.Tables;
 using ClusterActors.Rooms.Time;
 using ClusterActors.Rooms.Types;
 
@@ -242,6 +243,8 @@ internal sealed class RoomActor : UntypedActor, IDisposable
             if (shapes is not null)
                 room = await shapes.AdmitAsync(room, timeout.Token).ConfigureAwait(false);
             var keys = room.Record.Keys is { } stored ? await RoomKeys.LoadAsync(_context, type, key, stored, timeout.Token).ConfigureAwait(false) : null;
+            if (room is { Problem: null, Record.Tables.HasRows: true } && type.State is not null)
+                room = await LoadTablesAsync(room, type, admission, MayFence).ConfigureAwait(false);
             if (room is { Problem: null, Record.PublishedAt: not 0 })
                 await LostMessages.ReportAsync(_context, key, room.Record.PublishedAt).ConfigureAwait(false);
             if (room.State?.Unknown is { } member)
@@ -259,6 +262,15 @@ internal sealed class RoomActor : UntypedActor, IDisposable
 
         // The fence is a write, so it needs the lease (R2). This runs outside the actor.
         bool MayFence() => _mailbox.IsOpen && _parent.MayAct;
+    }
+
+    /// <remarks>A room without memory for its rows is loaded without them, so that it can still be deleted.</remarks>
+    private async Task<LoadResult> LoadTablesAsync(LoadResult room, RoomType type, MemoryGuard.Admission admission, Func<bool> mayAct)
+    {
+        var loader = new TableLoader(_context, room, type.Code.Rows);
+        return await admission.ExtendForTablesAsync(loader.Bytes).ConfigureAwait(false) is { } problem
+            ? room with { State = null, Problem = problem, LacksMemory = true }
+            : await loader.LoadAsync(mayAct, admission.ReduceForTables).ConfigureAwait(false);
     }
 
     private void EndLoad(LoadEnded load)

@@ -14,6 +14,7 @@ namespace ClusterActors.Rooms.Memory;
 /// <c>CallTimeout</c> is refused too. A container's memory includes native memory, but not cached files. With cgroup v2, it includes socket
 /// buffers and kernel memory. A container that cannot see its parent counts only its own memory, and learns the parent's limit only with
 /// cgroup v1. <see cref="WatchGuard"/> admits watches and reads, from the same samples.
+/// <para>A room with large tables asks again when it knows their size. It waits outside the queue, so that it holds up no other room.</para>
 /// </remarks>
 internal sealed class MemoryGuard : IDisposable
 {
@@ -21,6 +22,35 @@ internal sealed class MemoryGuard : IDisposable
     public sealed class Admission(MemoryGuard guard) : IDisposable
     {
         private long _bytes = MemoryPressure.StartBytes;
+
+        /// <summary>Waits until the memory for tables of a size is set aside too. Returns why it is refused, or <see langword="null"/>.</summary>
+        public async ValueTask<string?> ExtendForTablesAsync(long tableBytes)
+        {
+            if (tableBytes <= MemoryPressure.SmallTableBytes)
+                return null;
+            var needed = MemoryPressure.StartBytes + MemoryPressure.MemoryOfTables(tableBytes);
+            var clock = guard._context.Clock;
+            var end = clock.Uptime + Math.Min(MaxTableWait, (long)guard._context.Options.CurrentCallTimeout.TotalMilliseconds / 2);
+            for (ReduceTo(0); ; await clock.DelayAsync(ShortInterval).ConfigureAwait(false))
+            {
+                lock (guard._lock)
+                {
+                    var use = guard._use;
+                    if (MemoryPressure.HasSpareForWatches(guard._setAside + needed, guard.Spare, use))
+                    {
+                        guard._setAside += _bytes = needed;
+                        return null;
+                    }
+
+                    if (clock.Uptime >= end || !MemoryPressure.HasSpareForWatches(needed, use.Limit - use.Reserve, use))
+                        return $"The room's tables need {needed >> 20} MiB of memory. {guard.Problem}";
+                    guard.AskForTables(needed);
+                }
+            }
+        }
+
+        /// <summary>Keeps only what the rest of the tables need. The rows that are loaded count as used.</summary>
+        public void ReduceForTables(long tableBytes) => ReduceTo(MemoryPressure.StartBytes + MemoryPressure.MemoryOfTables(tableBytes));
 
         /// <summary>Keeps only what the room's first call may still need.</summary>
         public void EndLoad() => ReduceTo(MemoryPressure.FirstCallBytes);
@@ -43,6 +73,7 @@ internal sealed class MemoryGuard : IDisposable
     private sealed record Waiter(TaskCompletionSource<Admission?> Result, long Since);
 
     private const int MaxStopsAtOnce = 10_000;
+    private const long MaxTableWait = 3000;
     private const long Unlimited = long.MaxValue / 2;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -63,11 +94,18 @@ internal sealed class MemoryGuard : IDisposable
     private long _spareUntil = Unlimited;
     private long _setAside;
 
+    // The most that tables have asked for in vain since the last round.
+    private long _tableBytes;
+
     public MemoryGuard(RoomContext context)
     {
         _context = context;
         Watches = new WatchGuard(context, () => Spare, () => _wake.TrySetResult());
+        WhyNoGrowth = CheckGrowth;
     }
+
+    /// <summary>Returns why the tables of a room must not grow to a size; <see langword="null"/> if they may.</summary>
+    public Func<long, string?> WhyNoGrowth { get; }
 
     public WatchGuard Watches { get; }
 
@@ -159,20 +197,23 @@ internal sealed class MemoryGuard : IDisposable
         Watches.Update(MemoryPressure.None, default);
     }
 
-    /// <summary>Takes a sample, and frees memory if that is due. Returns whether a room can start, and no watch is waiting.</summary>
+    /// <summary>Takes a sample, and frees memory if that is due. Returns whether a room can start, and no watch or table is waiting.</summary>
     private bool TryKeepSpare(IProcessMemory memory)
     {
         try
         {
             var use = Sample(memory);
             Watches.Update(_pressure, use);
-            if (_pressure.ShouldCollect(use, _context.Clock.Uptime, Watches.AwaitedBytes))
+            long tableBytes;
+            lock (_lock)
+                (tableBytes, _tableBytes) = (_tableBytes, 0);
+            if (_pressure.ShouldCollect(use, _context.Clock.Uptime, Math.Max(Watches.AwaitedBytes, tableBytes)))
             {
-                use = Collect(memory);
+                use = Collect(memory, tableBytes);
                 Watches.Update(_pressure, use, isCollected: true);
             }
 
-            return !MemoryPressure.IsShort(use) && Watches.AwaitedBytes == 0;
+            return !MemoryPressure.IsShort(use) && Watches.AwaitedBytes == 0 && tableBytes == 0;
         }
         catch (OutOfMemoryException)
         {
@@ -203,20 +244,20 @@ internal sealed class MemoryGuard : IDisposable
         return use;
     }
 
-    private MemoryUse Collect(IProcessMemory memory)
+    private MemoryUse Collect(IProcessMemory memory, long tableBytes)
     {
         var started = _context.Clock.Uptime;
         memory.Collect();
         var now = _context.Clock.Uptime;
         var use = Sample(memory);
-        var idle = MemoryPressure.NeedsRelief(use) && _stopping.IsCompleted ? LongestIdle() : [];
+        var idle = MemoryPressure.NeedsRelief(use, tableBytes) && _stopping.IsCompleted ? LongestIdle() : [];
         if (idle.Length > 0)
         {
             _context.Monitor.StopsIdleRooms(use);
             _stopping = SubscribedRooms.StopAsync(_context, idle, new StopIfIdle(MinIdleTime, IsEviction: true));
         }
 
-        Change(_pressure.AfterCollection(use, now, now - started, stopsRooms: idle.Length > 0), use);
+        Change(_pressure.AfterCollection(use, now, now - started, stopsRooms: idle.Length > 0, tableBytes), use);
         return use;
     }
 
@@ -233,6 +274,26 @@ internal sealed class MemoryGuard : IDisposable
         if (next.IsExhausted != IsExhausted)
             _context.Monitor.MemoryChanged(next.IsExhausted, use);
         _pressure = next;
+    }
+
+    private string? CheckGrowth(long tableBytes)
+    {
+        if (tableBytes <= MemoryPressure.SmallTableBytes || _memory is null)
+            return null;
+        lock (_lock)
+        {
+            if (_use.Limit > 0 && MemoryPressure.MaxTableBytes(_use) is var limit && tableBytes > limit)
+                return $"The room's tables cannot exceed {limit >> 20} MiB on a worker with {_use.Limit >> 20} MiB. Remove rows, or add memory.";
+            if (MemoryPressure.GrowthBytes(_use) is var needed && !MemoryPressure.HasSpareForWatches(needed, Spare, _use))
+                AskForTables(needed);
+            return _pressure.IsCrowded ? $"The room's tables cannot grow. {Problem}" : null;
+        }
+    }
+
+    private void AskForTables(long bytes)
+    {
+        _tableBytes = Math.Max(_tableBytes, bytes);
+        _wake.TrySetResult();
     }
 
     private Admission Admit()

@@ -40,6 +40,8 @@ internal static class ClockCorrection
                 corrected = corrected with { Jobs = corrected.Jobs.SetItem(name, job with { RetryAt = now, FailingSince = Math.Min(job.FailingSince, now) }) };
         }
 
+        if (record.Tables.NoLaterThan(now, Tolerances.ClockSkew) is var tables && !ReferenceEquals(tables, record.Tables))
+            corrected = corrected with { Tables = tables };
         return Apply(record.History, now) is var history && ReferenceEquals(history, record.History) ? corrected : corrected with { History = history };
     }
 

@@ -50,6 +50,8 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
 
     public HistoryLog History { get; init; } = HistoryLog.Empty;
 
+    public TableLog Tables { get; init; } = TableLog.Empty;
+
     /// <summary>Its jobs. See <see cref="JobTable"/>.</summary>
     public ImmutableDictionary<string, Job> Jobs { get; init; } = Job.None;
 
@@ -65,20 +67,29 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
     /// <summary>Whether it has a job that is not set aside.</summary>
     public bool HasActiveJobs => !Jobs.IsEmpty && Jobs.Any(job => !job.Value.IsSetAside);
 
-    /// <summary>Whether the room has no state, alarms, history or jobs.</summary>
-    public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && Jobs.IsEmpty;
+    /// <summary>Whether the room has no state, alarms, history, rows or jobs.</summary>
+    public bool IsEmpty => State is null && Alarms.IsEmpty && History.Last == 0 && !Tables.HasRows && Jobs.IsEmpty;
 
     /// <inheritdoc cref="RoomRelations.IsDeleted"/>
     public bool IsDeleted => IsEmpty && Relations.IsDeleted;
 
     /// <summary>Whether the record is needed only as a fence and for its receipts and keys.</summary>
-    public bool Expires => IsEmpty && !Relations.IsInUse && !History.IsInUse;
+    public bool Expires => IsEmpty && !Relations.IsInUse && !MayHaveSegments;
+
+    /// <summary>Whether it has a history or rows, or has yet to remove the segments of deleted ones.</summary>
+    public bool MayHaveSegments => History.IsInUse || Tables.IsInUse;
+
+    /// <summary>Whether it has segments to write, purge or remove even if nothing calls it.</summary>
+    public bool MustTidy => History.NeedsWake || Tables.NeedsWake;
+
+    /// <summary>Whether turns must wait until segments have been written or removed.</summary>
+    public bool IsLagging => History.IsLagging || Tables.IsLagging;
 
     /// <summary>Whether the room's next actor must start right after a move.</summary>
     public bool MustContinue => Relations.NeedsWake || HasActiveJobs;
 
     /// <summary>Whether the room has work for which the alarm index may have to wake it.</summary>
-    public bool NeedsWake => !Alarms.IsEmpty || MustContinue || History.NeedsWake;
+    public bool NeedsWake => !Alarms.IsEmpty || MustContinue || MustTidy;
 
     /// <summary>When the first alarm is due; <see cref="long.MaxValue"/> if there is none.</summary>
     public long FirstDue => Alarms.IsEmpty ? long.MaxValue : Alarms.Min(alarm => alarm.Value.Due);
@@ -108,6 +119,7 @@ internal sealed record RoomRecord(byte[]? State, ImmutableDictionary<string, Ala
         var needed = FirstDue > now ? FirstDue : Math.Max(recheckAt, now);
         if (MustContinue)
             needed = Math.Min(needed, isMoving ? now : Jobs.Values.Select(job => job.NextWake(now)).Append(Relations.NextWake(now)).Min());
+        needed = Math.Min(needed, Tables.NextWake(now));
         needed = Math.Min(needed, History.NextWake(now));
         var isUseful = Indexed is { } entry && entry.Due <= needed && (entry.Due > now || needed == now);
         if (isUseful || (needed == long.MaxValue && Indexed is null))

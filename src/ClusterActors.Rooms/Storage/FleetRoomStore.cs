@@ -21,7 +21,9 @@ internal interface IBuiltInRoomStore : IRoomStore
 /// A record has the key <c>$rooms/state/TYPE/ID</c>. An index entry has the key <c>$rooms/alarms/{SHARD}/DUE/TOKEN</c>, with
 /// hexadecimal numbers of a fixed width, and the value <c>TYPE/ID</c>. The tag keeps a shard in one partition.
 /// </remarks>
-internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
+/// <param name="store">The fleet store.</param>
+/// <param name="forSegments">The write of a segment usually removes entries, or takes over those that its room's record already has.</param>
+internal sealed class FleetRoomStore(IFleetStore store, ReserveUse forSegments = ReserveUse.Full) : IBuiltInRoomStore
 {
     // A listing reads whole pages. A short range of time is therefore listed by the prefixes of its buckets, which have
     // 4.096 s each, so that it does not read the alarms of the future.
@@ -57,15 +59,14 @@ internal sealed class FleetRoomStore(IFleetStore store) : IBuiltInRoomStore
     public Task ProbeAsync(int number, CancellationToken cancellation) =>
         ReadAsync(new RoomKey("$store", number.ToString(CultureInfo.InvariantCulture)), cancellation);
 
-    public IRoomStore WithReserve(ReserveUse reserve) => new FleetRoomStore(StoreUsing(reserve));
+    public IRoomStore WithReserve(ReserveUse reserve) => new FleetRoomStore(StoreUsing(reserve), reserve);
 
     public async Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation) =>
         await store.GetAsync(KeyOf(room), cancellation).ConfigureAwait(false) is { } entry ? new StoredRoom(entry.Value, entry.Version.ToString()) : null;
 
     public async Task<string?> TryWriteAsync(RoomKey room, ReadOnlyMemory<byte> json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
-        // The write of a segment removes entries, or takes over those that its room's record already has.
-        var target = room.Type == SegmentRecords.Type ? StoreUsing(ReserveUse.Full) : _records;
+        var target = room.Type == SegmentRecords.Type ? StoreUsing(forSegments) : _records;
         var version = await target.TryPutAsync(KeyOf(room), json, expected is null ? null : Parse(expected), lifetime, cancellation).ConfigureAwait(false);
         return version?.ToString();
     }

@@ -18,9 +18,9 @@ internal static class ReserveRules
     public static ReserveUse ForLoad(RequestKind first, RoomRecord record) => first switch
     {
         RequestKind.Delete => ReserveUse.Full,
-        RequestKind.Wake when record.IsEmpty && record.History.IsInUse => ReserveUse.Full,
-        RequestKind.Wake => record.History.NeedsWake ? ReserveUse.Half : ReserveUse.None,
-        _ => record.History.IsInUse ? ReserveUse.Half : ReserveUse.None,
+        RequestKind.Wake when record.IsEmpty && record.MayHaveSegments => ReserveUse.Full,
+        RequestKind.Wake => record.MustTidy ? ReserveUse.Half : ReserveUse.None,
+        _ => record.MayHaveSegments ? ReserveUse.Half : ReserveUse.None,
     };
 
     /// <summary>For the write that replaces one record with another, and for its entry in the alarm index.</summary>
@@ -30,12 +30,12 @@ internal static class ReserveRules
         var trimmed = after.History.First - before.History.First;
         var addsRelations = after.Relations.Subscriptions.Count > before.Relations.Subscriptions.Count
             || after.Relations.Outgoing.Length > before.Relations.Outgoing.Length;
-        if ((after.IsEmpty && !(before.IsEmpty && addsRelations)) || trimmed > Math.Max(appended, 0))
+        if ((after.IsEmpty && !(before.IsEmpty && addsRelations)) || trimmed > Math.Max(appended, 0) || after.Tables.Bytes < before.Tables.Bytes)
             return ReserveUse.Full;
 
         // The steps that follow a trim or lead to one: new limits, wakes, and the removal or writing of segments.
-        var tidies = before.History.NeedsWake || after.History.NeedsWake || after.History.Archived > before.History.Archived;
-        var writesEntries = appended > 0 || after.History.Revision > before.History.Revision;
+        var tidies = before.MustTidy || after.MustTidy || after.History.Archived > before.History.Archived;
+        var writesEntries = appended > 0 || after.History.Revision > before.History.Revision || after.Tables.Revision > before.Tables.Revision;
         var changesRest = addsRelations || !ReferenceEquals(before.State, after.State) || before.Jobs != after.Jobs || before.Alarms != after.Alarms;
         return tidies && !writesEntries && !changesRest ? ReserveUse.Full : ReserveUse.None;
     }

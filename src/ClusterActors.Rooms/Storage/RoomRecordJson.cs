@@ -13,20 +13,22 @@ namespace ClusterActors.Rooms.Storage;
 /// { "format": 5, "state": ..., "stateVersion": 1, "naming": sample, "version": number, "trace": origin, "published": time,
 ///   "alarms": { "name": [due, failures, origin] }, "alarmIds": { "name": [id, safeUntil] }, "indexed": [due, token],
 ///   "relations": { "outgoing": [...], "incoming": [...], "forgottenUpTo": time, "subscriptions": [...], "removed": [...], "isDeleted": true },
-///   "history": { "id": ..., "recent": [...], ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
+///   "history": { "id": ..., "recent": [...], ... }, "tables": { ... }, "jobs": { "name": { ... } }, "marker": [due, token], "unfinished": { ... },
 ///   "keys": { "required": true, "lifetime": ms, "recent": base64, "segments": [...] }, "forgotten": [sentAt, resentAt],
 ///   "calls": [[caller, slot, sequence, sentAt, resentAt, 0, reply], [..., status, error, errorType, mayHaveEffects]],
 ///   "dropped": { "forgotten": [sentAt, resentAt], "calls": [[caller, slot, sequence, sentAt, resentAt]] } }
 /// </code>
 /// All properties but the first are optional, and so is an alarm's <see cref="TraceOrigin"/>. Times are Unix milliseconds.
 /// <para>
-/// The formats 1 to 4 are subsets of format 5. The outer <c>forgotten</c> also covers the calls in <c>dropped</c>.
+/// The formats 1 to 4 are subsets of format 5. A record with <c>tables</c> has format 6, so that version 0.17 refuses it and cannot drop its rows.
+/// The outer <c>forgotten</c> also covers the calls in <c>dropped</c>.
 /// </para>
 /// </remarks>
 internal static class RoomRecordJson
 {
     private const int OldestFormat = 1;
     private const int Format = 5;
+    private const int FormatWithTables = 6;
 
     private static readonly long MaxTime = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
@@ -45,7 +47,7 @@ internal static class RoomRecordJson
         var json = _writer ??= new Utf8JsonWriter(buffer, new JsonWriterOptions { SkipValidation = true, Encoder = RoomRelations.Format.Encoder });
         json.Reset(buffer);
         json.WriteStartObject();
-        json.WriteNumber("format"u8, Format);
+        json.WriteNumber("format"u8, record.Tables.IsInUse ? FormatWithTables : Format);
         if (record.State is { } state)
         {
             json.WritePropertyName("state"u8);
@@ -74,6 +76,8 @@ internal static class RoomRecordJson
             WritePair(json, "indexed", indexed.Due, indexed.Token);
         WriteUnless(json, "relations", record.Relations, RoomRelations.None);
         WriteUnless(json, "history", record.History, HistoryLog.Empty);
+        if (record.Tables.IsInUse)
+            TableLogJson.Write(json, record.Tables);
         WriteUnless(json, "jobs", record.Jobs.IsEmpty ? Job.None : record.Jobs, Job.None);
         if (record.Marker is { } marker)
             WritePair(json, "marker", marker.Due, marker.Token);
@@ -93,8 +97,8 @@ internal static class RoomRecordJson
         {
             using var document = JsonDocument.Parse(bytes, RawJson.Deep);
             var root = document.RootElement;
-            if (root.GetProperty(part).GetInt32() is (< OldestFormat or > Format) and var format)
-                throw new JsonException($"The record has format {format}, and this version reads only formats {OldestFormat} to {Format}.");
+            if (root.GetProperty(part).GetInt32() is (< OldestFormat or > FormatWithTables) and var format)
+                throw new JsonException($"The record has format {format}, and this version reads only formats {OldestFormat} to {FormatWithTables}.");
             var record = RoomRecord.Empty;
             receipts = new CallReceipts();
             if (root.TryGetProperty(part = "state", out var state))
@@ -119,6 +123,8 @@ internal static class RoomRecordJson
                 record = record with { Relations = Read<RoomRelations>(relations) };
             if (root.TryGetProperty(part = "history", out var history))
                 record = record with { History = Read<HistoryLog>(history) };
+            if (root.TryGetProperty(part = "tables", out var tables))
+                record = record with { Tables = TableLogJson.Read(tables) };
             if (root.TryGetProperty(part = "jobs", out var jobs))
                 record = record with { Jobs = Job.None.SetItems(ReadNamed<Job>(jobs)) };
             if (root.TryGetProperty(part = "marker", out var marker))

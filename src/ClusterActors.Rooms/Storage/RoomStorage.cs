@@ -13,6 +13,12 @@ internal sealed record LoadResult(RoomStorage Storage, RoomRecord Record, CallRe
 {
     /// <summary>Why the record or its state cannot be read. The record is unchanged then, and only a deletion may be written.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>Whether the <see cref="Problem"/> is that the worker has no memory for the room's rows.</summary>
+    public bool LacksMemory { get; init; }
+
+    /// <summary>Its rows; <see langword="null"/> if it has none, or they have not been read.</summary>
+    public LoadedTables? Tables { get; init; }
 }
 
 /// <summary>Another actor of a room has started, so that this one must not write any more.</summary>

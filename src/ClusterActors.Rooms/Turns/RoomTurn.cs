@@ -121,10 +121,16 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
 
     public required ImmutableDictionary<string, Job> Jobs { get; set; }
 
-    /// <summary>The rows of each table before the turn.</summary>
-    public required ImmutableArray<RowTree> Rows { get; init; }
+    /// <summary>The rows before the turn.</summary>
+    public required LoadedTables LoadedTables { get; init; }
 
-    public TurnTables Tables => field ?? Interlocked.CompareExchange(ref field, new TurnTables(this, Rows), null) ?? field;
+    /// <inheritdoc cref="Memory.MemoryGuard.WhyNoGrowth"/>
+    public required Func<long, string?> WhyNoMemory { get; init; }
+
+    /// <summary>The rows of each table before the turn.</summary>
+    public ImmutableArray<RowTree> Rows => LoadedTables.Rows;
+
+    public TurnTables Tables => field ?? Interlocked.CompareExchange(ref field, new TurnTables(context, this, type.Code.Rows), null) ?? field;
 
     ITurnTables IRoomTurn.Tables => Tables;
 
@@ -570,17 +576,20 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
             throw new RefusedException(RoomStatus.TooLarge, $"The state has {State.Length} bytes; RoomOptions.MaxStateBytes is {options.MaxStateBytes}.");
         if (Reply is { Shared: null } && Reply.Json.Length > options.MaxCallBytes)
             throw new RefusedException(RoomStatus.TooLarge, $"The reply has {Reply.Json.Length} bytes; RoomOptions.MaxCallBytes is {options.MaxCallBytes}.");
-        var grows = State is not null || Sent is not null || _history?.Bytes > 0 || Jobs != Record.Jobs || Body is { GrowsRecord: true };
+        var rowBytes = Rows.IsEmpty ? 0 : Tables.Bytes;
+        var grows = State is not null || rowBytes > 0 || Sent is not null || _history?.Bytes > 0 || Jobs != Record.Jobs || Body is { GrowsRecord: true };
         if (!grows)
             return;
         var bytes = (State ?? Record.State ?? []).Length
             + (Jobs.IsEmpty ? 0 : Jobs.Sum(job => job.Value.Bytes))
-            + Record.History.RecentBytes + (_history?.Bytes ?? 0);
+            + Record.History.RecentBytes + (_history?.Bytes ?? 0)
+            + Record.Tables.RecentBytes + rowBytes;
         if (Change(Record.Relations) is { IsInUse: true } relations)
             bytes += relations.BytesAbove(RoomRelations.MaxBytesWithState - bytes);
         if (bytes > RoomRelations.MaxBytesWithState)
             throw new RefusedException(
                 RoomStatus.TooLarge,
-                $"The state, one-way calls, subscribers, jobs and new history have {bytes} bytes together; the limit is {RoomRelations.MaxBytesWithState}.");
+                $"The state, one-way calls, subscribers, jobs, changed rows and new history have {bytes} bytes together; "
+                + $"the limit is {RoomRelations.MaxBytesWithState}.");
     }
 }

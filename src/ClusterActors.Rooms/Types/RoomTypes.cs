@@ -46,10 +46,16 @@ internal sealed class RoomTypes
         var classes = All.ToDictionary(type => type, type => RoomClass.Of(type.Class));
         if (classes.FirstOrDefault(room => room.Value.Name != room.Key.Name).Key is { } renamed)
             throw new ArgumentException($"The room {renamed.Class.Name} has a new name, which needs a restart.");
+
+        // A running room knows its tables by their positions.
+        if (classes.FirstOrDefault(room => !TablesOf(room.Value.Tables).SequenceEqual(TablesOf(room.Key.Code.Tables))).Key is { } changed)
+            throw new ArgumentException($"The room {changed.Class.Name} has other tables, which needs a restart.");
         var catalog = new RoomCatalog(_options, classes.Values);
         useJson(catalog.Json);
         _catalog = catalog;
         foreach (var type in All)
             type.Code = catalog.CodeByName[type.Name];
+
+        static IEnumerable<(string, Type)> TablesOf(IEnumerable<TableField> tables) => tables.Select(table => (table.Name, table.Row));
     }
 }

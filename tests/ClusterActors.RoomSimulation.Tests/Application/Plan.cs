@@ -93,6 +93,9 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
     /// <summary>Whether its edit is an erasure.</summary>
     public bool Erases { get; set; }
 
+    /// <summary>The rows that it puts, with their sizes. A size of 0 removes the row, and the empty key all rows.</summary>
+    public (string Key, int Padding)[] RowChanges { get; set; } = [];
+
     /// <summary>The user whose access it takes, or gives back.</summary>
     public string? Toggles { get; set; }
 
@@ -156,6 +159,7 @@ internal sealed class Plan(int id, Way way, RoomKey room, Plan? parent, long iss
             Delay == 0 ? null : $"after {Delay} ms",
             Appends == 0 ? null : $"appends {Appends}",
             Edits == 0 ? null : Erases ? "erases" : "replaces",
+            .. RowChanges.Select(change => change.Key.Length == 0 ? "clears" : $"{(change.Padding == 0 ? "removes" : "puts")} {change.Key}"),
             Toggles is null ? null : $"toggles the access of {Toggles}",
             Deletes ? "deletes" : null,
             Publishes ? "publishes" : null,

@@ -14,7 +14,7 @@ namespace ClusterActors.RoomSimulation.Tests.Application;
 /// <param name="Banned">The users without access.</param>
 internal sealed record Tally(int[] Runs, string[] Banned);
 
-/// <summary>An entry of a history.</summary>
+/// <summary>An entry of a history, or a row.</summary>
 internal sealed record Line(int Run, string Text);
 
 /// <summary>The reply of a plan, with the id of its run.</summary>
@@ -45,6 +45,9 @@ internal sealed record TellAwaiting(int Plan) : IRoomCall;
 /// <summary>A room that does what each <see cref="Plan"/> says, and reports its runs to the ledger.</summary>
 internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, IRoomView<Sight>
 {
+    [RoomTable("lines")]
+    private readonly RoomTable<Line> _lines = new();
+
     public static IRoomCall<Answer> CallOf(Plan plan, int? stamp = null) => plan.Awaits ? new DoAwaiting(plan.Id, stamp) : new Do(plan.Id, stamp);
 
     public Sight View(string? viewer) => Sight.Of(State.Runs, viewer);
@@ -82,6 +85,7 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
     protected override ValueTask OnStartAsync(CancellationToken cancel)
     {
         History.Keep(world.Settings.KeptEntries);
+        CheckRows();
         return default;
     }
 
@@ -179,8 +183,10 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
             : [.. State.Banned, user];
         var run = world.Ledger.NewRun(instance, plan, State, banned, Now.ToUnixTimeMilliseconds(), History.Last, saves: verdict == Verdict.Saves);
         (RoomTurn.Current!.Request?.ReplyTo as Network.Return)?.Run = run;
+        CheckRows();
         Save(new Tally([.. State.Runs.TakeLast(3), run.Id], banned));
         ChangeHistory(run);
+        ChangeRows(run);
         plan.Children.ForEach(BeginChild);
         if (plan.Way == Way.Job)
             Jobs.Stop(NameOf(plan));
@@ -204,6 +210,25 @@ internal abstract class PlanRoom(World world, Instance instance) : Room<Tally>, 
             History.Replace(run.Edited, line);
         for (var count = 0; count < run.Plan.Appends; count++)
             History.Append(line);
+    }
+
+    private void CheckRows()
+    {
+        if (Run.Differences(_lines.ToDictionary(row => row.Key, row => row.Value.Run), State.Runs is [.., var last] ? world.Ledger[last] : null) is { } text)
+            world.Scheduler.Fail($"The rows of a running room are not those of its state: {text}.");
+    }
+
+    private void ChangeRows(Run run)
+    {
+        foreach (var (key, padding) in run.Plan.RowChanges)
+        {
+            if (key.Length == 0)
+                _lines.Clear();
+            else if (padding == 0)
+                _lines.Remove(key);
+            else
+                _lines.Put(key, new Line(run.Id, new string('x', padding)));
+        }
     }
 
     private void BeginChild(Plan child)

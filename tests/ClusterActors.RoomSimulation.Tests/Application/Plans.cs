@@ -29,6 +29,7 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
     private readonly double _existing = dice.Pick(0, 0.2, 0.5);
     private readonly double _overflows = dice.Rate(0.1);
     private readonly int _padding = dice.Pick(0, 2000, 4500);
+    private readonly int _rowPadding = settings.IsAboutTables ? dice.Pick(3000, 9000, 60_000) : 0;
 
     public IReadOnlyList<Plan> All => _all;
 
@@ -65,6 +66,8 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
 
         // Keys move to a segment in the background from 2 KiB on, and within the commit from 16 KiB on.
         plan.ReplyPadding = way is Way.Command or Way.KeyedCall or Way.InnerCall && dice.Chance(_largeReplies) ? dice.Pick(2100, 2100, 2100, 16_500) : 0;
+        if (settings.IsAboutTables)
+            plan.RowChanges = [.. Enumerable.Range(0, dice.Between(1, 3)).Select(_ => NewRowChange())];
         if (depth < MaxDepth)
             AddChildren(plan, room, depth + 1, mayAwait: way != Way.Job);
 
@@ -75,6 +78,9 @@ internal sealed class Plans(Dice dice, Scheduler scheduler, Settings settings)
         AddVerdicts(plan, mayRefuse: !isBackground);
         return plan;
     }
+
+    private (string, int) NewRowChange() =>
+        dice.Chance(0.02) ? ("", 0) : ($"k{dice.Between(1, 12)}", dice.Chance(0.25) ? 0 : dice.Pick(1, _rowPadding, _rowPadding));
 
     // A run that would save can be lost in a crash, and the next one can then decide otherwise, as if the goods had sold out meanwhile.
     private void AddVerdicts(Plan plan, bool mayRefuse)

@@ -5,17 +5,21 @@ using ClusterActors.RoomSimulation.Tests.Engine;
 namespace ClusterActors.RoomSimulation.Tests.Application;
 
 /// <summary>The options and the size of the application in one run.</summary>
-internal sealed class Settings(Dice dice, bool isAboutAccess)
+internal sealed class Settings(Dice dice, bool isAboutAccess, bool isAboutTables)
 {
     public static IReadOnlyList<string> Users { get; } = ["ann", "bob"];
 
     /// <summary>Whether all pages watch one room with rules, whose users often lose their access. A leak needs several users in one room.</summary>
     public bool IsAboutAccess => isAboutAccess;
 
+    /// <summary>Whether each plan changes rows, and the faults last long enough for a purge. A merge needs many changes in one room.</summary>
+    public bool IsAboutTables => isAboutTables;
+
     /// <summary>A room awaits only the rooms after it, so there is no cycle.</summary>
     public IReadOnlyList<RoomKey> Rooms { get; } = isAboutAccess
         ? [new RoomKey(ClubRoom.Type, "r1")]
-        : [.. Enumerable.Range(1, dice.Between(1, 4)).Select(number => new RoomKey(dice.Chance(0.35) ? ClubRoom.Type : AccountRoom.Type, $"r{number}"))];
+        : [.. Enumerable.Range(1, dice.Between(1, isAboutTables ? 2 : 4))
+            .Select(number => new RoomKey(dice.Chance(0.35) ? ClubRoom.Type : AccountRoom.Type, $"r{number}"))];
 
     public int Instances { get; } = isAboutAccess ? 2 : dice.Between(1, 3);
 

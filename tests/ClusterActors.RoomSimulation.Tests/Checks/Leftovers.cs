@@ -16,7 +16,9 @@ internal sealed class Leftovers(World world)
         .Where(record => record.Key.Type[0] != '~')
         .ToDictionary(record => record.Key, record => world.Contents.RecordOf(record.Key));
 
-    public IEnumerable<string> All => InRecords().Concat(InSegments()).Concat(InIndex()).Select(what => $"Something is left in the store: {what}.");
+    public IEnumerable<string> All => InRecords().Concat(InSegments()).Concat(InIndex())
+        .Concat(world.Settings.Rooms.SelectMany(world.TableContents.Leftovers))
+        .Select(what => $"Something is left in the store: {what}.");
 
     private IEnumerable<string> InRecords()
     {
@@ -25,7 +27,7 @@ internal sealed class Leftovers(World world)
         return
             from room in world.Settings.Rooms
             let record = _records.GetValueOrDefault(room) ?? RoomRecord.Empty
-            where !record.Relations.Outgoing.IsEmpty || !record.Jobs.IsEmpty || !record.History.Garbage.IsEmpty
+            where !record.Relations.Outgoing.IsEmpty || !record.Jobs.IsEmpty || !record.History.Garbage.IsEmpty || record.Tables.HasChores
                 || record.Alarms.Values.Any(alarm => alarm.IsSetAside || !CatchUp.IsBeyondTheRun(alarm.Due))
                 || (!mayHaveOpenStreams && record.Relations.Incoming.Any(stream => stream.EndedAt == 0))
             select $"the record of {room}{RecordText.Of(record)}";
@@ -39,7 +41,7 @@ internal sealed class Leftovers(World world)
             .ToDictionary(room => _records[room].History.Id, room => world.Ledger[room].Entries(world.Settings.KeptEntries));
         return
             from record in world.Store.Records
-            where record.Key.Type == SegmentRecords.Type && !record.Key.Id.Contains("/keys/", StringComparison.Ordinal)
+            where record.Key.Type == SegmentRecords.Type && !record.Key.Id.Contains("/keys/", StringComparison.Ordinal) && !TableContents.IsOfRows(record.Key)
             let segment = JsonSerializer.Deserialize<HistorySegment>(record.Value.Json.Span, RoomRelations.Format)!
             from item in segment.Items.Index()
             where !item.Item.IsErased

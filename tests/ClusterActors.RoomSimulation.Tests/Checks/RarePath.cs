@@ -29,6 +29,15 @@ internal enum RarePath
     /// <summary>The entries of a history's segment have found another version than that of their claim.</summary>
     FencedSegment,
 
+    /// <summary>The same for a segment of rows.</summary>
+    FencedRows,
+
+    MergedRuns,
+    RunOfSeveralSegments,
+
+    /// <summary>A backup that was taken during a flush, a merge or a removal has been restored.</summary>
+    RestoreOfCompaction,
+
     /// <summary>A read of a history has succeeded, and its user has lost its access meanwhile.</summary>
     RemovalDuringRead,
 

@@ -20,6 +20,8 @@ internal static class RecordText
             .. record.Unfinished.Keys.Select(turn => $"unfinished {turn}"),
             history.Last == 0 ? null : $"entries {history.First} to {history.Last}, in segments {history.Origin} to {history.Archived}",
             .. history.Garbage.Select(range => $"garbage {range.From} to {range.To}"),
+            .. record.Tables.Runs.Select(run => $"rows {run.Id[..4]} in {run.Segments} segments"),
+            .. record.Tables.Garbage.Select(run => $"{(run.Segments == 0 ? "unfinished" : "garbage")} rows {run.Id[..4]}"),
             record.Indexed is { } entry ? $"index entry {entry.Token & 0xFFFF:x4}" : null,
             record.Marker is { } marker ? $"marker {marker.Token & 0xFFFF:x4}" : null,
         ];

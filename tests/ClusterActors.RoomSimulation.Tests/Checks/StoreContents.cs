@@ -42,6 +42,8 @@ internal sealed class StoreContents(World world)
         CheckReceipts(room);
         CheckEntries(room, record);
         CheckKeys(room, record);
+        if (world.Settings.IsAboutTables && world.Settings.Rooms.Contains(room))
+            world.TableContents.Check(room);
         CheckWake(room, record, now);
         CheckWorkMarker(room, record);
         CheckProjectionMarker(room, record);
@@ -119,7 +121,7 @@ internal sealed class StoreContents(World world)
             .. record.Alarms.Values.Select(alarm => alarm.Due).Order().Take(1),
             .. record.Relations.Heads.Select(call => call.RetryAt),
         ];
-        if (record.Indexed is null && (times.Count > 0 || !record.History.Garbage.IsEmpty))
+        if (record.Indexed is null && (times.Count > 0 || !record.History.Garbage.IsEmpty || !record.Tables.Garbage.IsEmpty))
             Fail($"A record has work and names no wake: {room}{RecordText.Of(record)}.");
 
         // A job needs a wake only for its retry. Otherwise its marker finds it (R15).

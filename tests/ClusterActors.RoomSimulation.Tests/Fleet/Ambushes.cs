@@ -23,6 +23,12 @@ internal enum Moment
     ClaimOfSegment,
     WriteOfSegment,
 
+    // The steps of a load, a flush, a merge and a removal of rows (R22).
+    ReadOfRows,
+    ClaimOfRows,
+    WriteOfRows,
+    RemovalOfRows,
+
     // The first attempt of a call that may change nothing, and the large reply to a resend (R8).
     FirstAttemptOfCall,
     FirstAttemptOfQuery,
@@ -45,7 +51,7 @@ internal sealed class Ambushes(World world)
 
     private const int MaxAtOnce = 2;
 
-    // Each but a denial is ambushed once. Few runs write segments or marks at all, so those are always among them.
+    // Each but a denial and those of rows is ambushed once. Few runs write segments or marks at all, so those are always among them.
     private readonly HashSet<Moment> _moments = world.Settings.IsAboutAccess
         ? [.. Enum.GetValues<Moment>().Where(IsOfAccess)]
         : [.. Enum.GetValues<Moment>().Where(moment => !IsOfAccess(moment) && (IsOfSegment(moment) || IsOfReceipt(moment) || world.Dice.Chance(0.4)))];
@@ -61,10 +67,10 @@ internal sealed class Ambushes(World world)
     /// <summary>Decides whether an operation is ambushed. If so, the caller must call <see cref="Begin"/> or <see cref="DelayPastMove"/>.</summary>
     public bool Chooses(Moment moment)
     {
-        var isRare = IsOfSegment(moment) || IsOfReceipt(moment);
+        var isRare = (IsOfSegment(moment) && !IsOfRows(moment)) || IsOfReceipt(moment);
         if (!world.Weather.IsStormy || !_moments.Contains(moment) || (_running >= MaxAtOnce && !isRare) || !Dice.Chance(ChanceOf(moment)))
             return false;
-        if (moment != Moment.DenialOfWatch)
+        if (moment != Moment.DenialOfWatch && !IsOfRows(moment))
             _moments.Remove(moment);
         _running++;
         world.Paths.Add(moment);
@@ -79,6 +85,9 @@ internal sealed class Ambushes(World world)
         world.Scheduler.After(0, machine: null, () => world.Scheduler.Spawn(async () =>
         {
             world.Journal.Note($"fault: the {moment} of {room} by {instance} is held back");
+
+            if (IsOfRows(moment) && Dice.Chance(0.3))
+                world.Operator.BackUp();
 
             // Only a room that runs on can overtake its own denial.
             if (moment != Moment.DenialOfWatch || Dice.Chance(0.4))
@@ -110,14 +119,17 @@ internal sealed class Ambushes(World world)
 
     private static bool IsOfReceipt(Moment moment) => moment is Moment.FirstAttemptOfCall or Moment.ReplyOfMarkedCall;
 
-    private static bool IsOfSegment(Moment moment) => moment is Moment.ClaimOfSegment or Moment.WriteOfSegment;
+    private static bool IsOfSegment(Moment moment) => moment is Moment.ClaimOfSegment or Moment.WriteOfSegment || IsOfRows(moment);
+
+    private static bool IsOfRows(Moment moment) => moment is >= Moment.ReadOfRows and <= Moment.RemovalOfRows;
 
     private static bool IsOfAccess(Moment moment) => moment is Moment.RemovalOfAccess or Moment.DenialOfWatch;
 
     // A frequent operation has a lower chance, so that its ambush is not always at the beginning of a run.
     private static double ChanceOf(Moment moment) => moment switch
     {
-        Moment.WriteOfRecord => 0.1,
+        Moment.ReadOfRows => 0.03,
+        Moment.WriteOfRecord or Moment.ClaimOfRows or Moment.WriteOfRows or Moment.RemovalOfRows => 0.1,
         Moment.AdditionOfEntry or Moment.RemovalOfEntry or Moment.Publication or Moment.ClaimOfSegment or Moment.RemovalOfAccess => 0.3,
         Moment.DenialOfWatch or Moment.FirstAttemptOfCall or Moment.ReplyOfMarkedCall => 0.9,
         _ => 0.6,
@@ -147,7 +159,7 @@ internal sealed class Ambushes(World world)
         await WaitForAsync(Dice.Chance(0.5) ? world.Users.ReadAsync(room, Other(instance)) : CallAsync());
 
         // A late write of a segment does harm only if its entries are gone by then.
-        if (IsOfSegment(moment) && Dice.Chance(0.7))
+        if (IsOfSegment(moment) && Dice.Chance(IsOfRows(moment) ? 0.2 : 0.7))
         {
             await WaitForAsync(world.Users.DeleteAsync(room, Other(instance)));
             await world.Scheduler.DelayAsync(Dice.Pick(300, LongPause, LongPause));

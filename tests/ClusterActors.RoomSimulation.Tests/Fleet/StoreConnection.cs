@@ -34,7 +34,9 @@ internal sealed class StoreConnection(World world, SimulatedStore store, Instanc
     public Task<StoredRoom?> ReadAsync(RoomKey room, CancellationToken cancellation)
     {
         _lastWrites.Remove(room);
-        var aim = AimAt(IsForeign(store.Read(room)?.Version) ? Moment.ReadAfterMove : null, room);
+        var aim = TableContents.IsOfRows(room)
+            ? AimAt(Moment.ReadOfRows, world.Settings.RoomOfSegment(room)!.Value)
+            : AimAt(IsForeign(store.Read(room)?.Version) ? Moment.ReadAfterMove : null, room);
         return SendAsync("read", room, aim, () => store.Read(room), cancellation);
     }
 
@@ -146,7 +148,9 @@ internal sealed class StoreConnection(World world, SimulatedStore store, Instanc
     private Task<string?> WriteSegmentAsync(RoomKey room, RoomKey key, byte[] json, string? expected, TimeSpan? lifetime, CancellationToken cancellation)
     {
         var isOfKeys = key.Id.Contains("/keys/", StringComparison.Ordinal);
+        var isOfRows = TableContents.IsOfRows(key);
         Moment? moment = isOfKeys ? (expected is null ? Moment.WriteOfKeys : null)
+            : isOfRows ? (lifetime is null ? Moment.WriteOfRows : expected is null ? Moment.ClaimOfRows : Moment.RemovalOfRows)
             : lifetime is null ? Moment.WriteOfSegment
             : expected is null ? Moment.ClaimOfSegment
             : null;
@@ -155,6 +159,10 @@ internal sealed class StoreConnection(World world, SimulatedStore store, Instanc
             var version = store.TryWrite(key, json, expected, lifetime);
             if (version is null && moment == Moment.WriteOfSegment)
                 world.Paths.Add(RarePath.FencedSegment);
+            if (version is null && moment == Moment.WriteOfRows)
+                world.Paths.Add(RarePath.FencedRows);
+            if (version is not null && isOfRows && IsChecked)
+                world.TableContents.Check(room);
             if (version is not null && isOfKeys && IsChecked)
                 world.Contents.NoteKeysWritten(room, lifetime);
             return version;

@@ -17,7 +17,7 @@ internal sealed class Operator(World world)
     private readonly double _drops = world.Dice.Chance(0.15) ? 0.1 : 0;
     private readonly double _rebuilds = world.Dice.Rate(0.1);
     private readonly double _deployments = world.Dice.Rate(0.15);
-    private readonly double _restores = world.Dice.Chance(0.25) ? 0.15 : 0;
+    private readonly double _restores = world.Dice.Chance(world.Settings.IsAboutTables ? 0.5 : 0.25) ? 0.15 : 0;
     private (SimulatedStore Data, long Step)? _backup;
     private bool _isRestoring;
 
@@ -49,6 +49,14 @@ internal sealed class Operator(World world)
             world.Scheduler.Spawn(DeployAsync);
         if (dice.Chance(_restores) && !IsBusy)
             world.Scheduler.Spawn(BackUpOrRestoreAsync);
+    }
+
+    public void BackUp()
+    {
+        if (_isRestoring)
+            return;
+        world.Journal.Note($"operator: takes a backup");
+        _backup = (world.Store.Copy(), world.Scheduler.Steps);
     }
 
     /// <summary>Retries what the list of jobs shows as set aside.</summary>
@@ -116,8 +124,7 @@ internal sealed class Operator(World world)
     {
         if (_backup is not var (data, step) || world.Dice.Chance(0.3))
         {
-            world.Journal.Note($"operator: takes a backup");
-            _backup = (world.Store.Copy(), world.Scheduler.Steps);
+            BackUp();
             return;
         }
 
@@ -129,6 +136,8 @@ internal sealed class Operator(World world)
         world.Paths.Add(RarePath.Restore);
         world.Store = data.Copy();
         world.Ledger.NoteRestored(step);
+        if (world.Settings.Rooms.Any(room => world.Contents.RecordOf(room).Tables.HasChores))
+            world.Paths.Add(RarePath.RestoreOfCompaction);
 
         // Rows can have versions from the future, and a fleet without rooms removes none. The manual leaves both to the operator.
         if (world.Clocks.WereWrong || world.Settings.Rooms.All(room => world.Ledger[room].Head is null))

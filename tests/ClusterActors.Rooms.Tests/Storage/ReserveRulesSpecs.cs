@@ -49,5 +49,23 @@ public class ReserveRulesSpecs
         Assert.All(steps, step => Assert.Equal(ReserveUse.None, ReserveRules.ForSave(step.Before, step.After)));
     }
 
+    [Fact]
+    public void Rows_may_use_the_reserve_only_to_shrink_and_to_move_to_segments()
+    {
+        var full = WithRow(RoomRecord.Empty, "a", new(1, 20_000));
+        var flushing = full with { Tables = full.Tables.Planned(now: 1) };
+        var flushed = full with { Tables = flushing.Tables.WithWritten(flushing.Tables.Drafts[0], segments: 1, bytes: 20_000) };
+
+        Assert.Equal(ReserveUse.Half, ReserveRules.ForLoad(RequestKind.Call, flushed));
+        Assert.Equal(ReserveUse.Full, ReserveRules.ForLoad(RequestKind.Wake, RoomRecord.Empty with { Tables = flushed.Tables.Deleted() }));
+        Assert.Equal(ReserveUse.Full, ReserveRules.ForSave(flushing, flushed));
+        Assert.Equal(ReserveUse.Full, ReserveRules.ForSave(flushed, WithRow(flushed, "a", new(1, 19_000))));
+        Assert.Equal(ReserveUse.None, ReserveRules.ForSave(flushing, WithRow(flushing, "a", new(1, 20_000))));
+        Assert.Equal(ReserveUse.None, ReserveRules.ForSave(flushing, WithRow(flushing, "b", new(2, 40_000))));
+    }
+
+    private static RoomRecord WithRow(RoomRecord record, string key, TableSize size) =>
+        record with { Tables = record.Tables.WithChanged([StoredRow.Of("t", key, 1, new byte[20_000])], [new("t", size)]) };
+
     private static RoomRecord Appended(RoomRecord record) => record with { History = record.History.WithAppended([new HistoryItem(1, "1"u8.ToArray())]) };
 }

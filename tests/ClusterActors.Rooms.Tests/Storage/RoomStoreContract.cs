@@ -269,6 +269,26 @@ public abstract class RoomStoreContract
         await JobRig.UntilAsync(async () => (await WorkListing.CountSetAsideAsync(after.Runtime.Context, default)).GetValueOrDefault("script").Jobs == 1);
     }
 
+    [Fact]
+    public async Task Rows_with_any_text_outlast_merges_and_a_restart_and_a_deletion_removes_their_segments()
+    {
+        await using var shelf = new Shelf(await CreateAsync());
+        string[] keys = ["\"\\", "{a}/%", "é", "😀", "\uFFFD", new string('k', 256), " ", "a", "A", "]"];
+        var text = "\0\u2028😀<" + new string('é', 30_000);
+        foreach (var key in keys)
+        {
+            await shelf.RunAsync(room => room.Notes.Put(key, text));
+            await shelf.SettleAsync();
+        }
+
+        await shelf.Rooms.StopRoomsAsync();
+        Assert.Equal(keys.Order(StringComparer.Ordinal).Select(key => KeyValuePair.Create(key, text)), await shelf.ReadAsync(room => room.Notes.ToList()));
+        Assert.Contains((await shelf.LogAsync()).Runs, run => run.Segments > 1);
+        await shelf.Room.DeleteAsync();
+        await shelf.SettleAsync();
+        Assert.Empty(await shelf.SegmentsAsync());
+    }
+
     protected abstract Task<IRoomStore> CreateAsync();
 
     private static Task<string?> WriteAsync(IRoomStore store, RoomKey key, string json, string? expected) =>

@@ -1,0 +1,106 @@
+using System.Text.Json;
+using ClusterActors.Rooms.Records;
+
+namespace ClusterActors.Rooms.Storage;
+
+/// <summary>Reads the rows of a room as raw JSON. It needs neither the room's class nor a running room, and holds two segments of each run.</summary>
+/// <param name="room">The room.</param>
+/// <param name="read">Reads a record of the store, within a time limit.</param>
+internal sealed class StoredRows(RoomKey room, Func<RoomKey, Task<StoredRoom?>> read)
+{
+    /// <summary>A position in the recent changes, or in a run.</summary>
+    private sealed class Cursor(int age, List<StoredRow> rows, TableRun? run)
+    {
+        public int Age => age;
+
+        public TableRun? Run => run;
+
+        public List<StoredRow> Rows { get; set; } = rows;
+
+        public int Index { get; set; }
+
+        public int NextSegment { get; set; }
+
+        public Task<StoredRoom?>? Reading { get; set; }
+    }
+
+    private static readonly Comparer<Cursor> Order = Comparer<Cursor>.Create(
+        (first, second) => first.Rows[first.Index].CompareTo(second.Rows[second.Index]) is not 0 and var order ? order : first.Age - second.Age);
+
+    /// <summary>Returns the rows of all tables, in their order.</summary>
+    /// <exception cref="InvalidDataException">
+    /// A segment is missing or damaged. Unless the caller is the room's current actor, a merge may have removed it, and the room has a newer record.
+    /// </exception>
+    public IAsyncEnumerable<StoredRow> ReadAsync(TableLog log) => MergeAsync(log.Recent, log.Runs, keepsRemovals: false);
+
+    /// <summary>Returns the entries of the run that a draft describes.</summary>
+    /// <inheritdoc cref="ReadAsync(TableLog)" path="/exception"/>
+    public IAsyncEnumerable<StoredRow> ReadAsync(RunDraft draft) => MergeAsync(draft.Changes, draft.Inputs, keepsRemovals: !draft.IsOldest);
+
+    private async IAsyncEnumerable<StoredRow> MergeAsync(IEnumerable<StoredRow> changes, IReadOnlyList<TableRun> runs, bool keepsRemovals)
+    {
+        Cursor[] cursors = [new(age: 0, [.. changes], run: null), .. runs.Select((run, index) => new Cursor(runs.Count - index, [], run))];
+        try
+        {
+            Array.ForEach(cursors, ReadAhead);
+            var queue = new PriorityQueue<Cursor, Cursor>(Order);
+            foreach (var cursor in cursors)
+            {
+                if (cursor.Rows.Count > 0 || await TryNextSegmentAsync(cursor).ConfigureAwait(false))
+                    queue.Enqueue(cursor, cursor);
+            }
+
+            StoredRow? last = null;
+            (string Table, int Age) cleared = ("", 0);
+            while (queue.TryDequeue(out var cursor, out _))
+            {
+                // The newest entry for a key comes first, and so does the entry that clears a table.
+                var row = cursor.Rows[cursor.Index];
+                if (row.CompareTo(last) != 0 && (cursor.Age <= cleared.Age || row.Table != cleared.Table))
+                {
+                    if (row.ClearsTable)
+                        cleared = (row.Table, cursor.Age);
+                    if (keepsRemovals || !row.IsRemoval)
+                        yield return row;
+                }
+
+                last = row;
+                if (++cursor.Index < cursor.Rows.Count || await TryNextSegmentAsync(cursor).ConfigureAwait(false))
+                    queue.Enqueue(cursor, cursor);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(cursors.Select(cursor => cursor.Reading ?? Task.CompletedTask)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private void ReadAhead(Cursor cursor) =>
+        cursor.Reading = cursor.Run is { } run && cursor.NextSegment < run.Segments ? read(SegmentRecords.KeyOf(room, run.Id, cursor.NextSegment)) : null;
+
+    private async ValueTask<bool> TryNextSegmentAsync(Cursor cursor)
+    {
+        if (cursor.Reading is not { } reading)
+            return false;
+
+        // A large room must not keep a thread of the pool for all of its segments.
+        var stored = await reading.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var number = cursor.NextSegment++;
+        ReadAhead(cursor);
+        try
+        {
+            (cursor.Rows, cursor.Index) = (stored is null ? [] : RowSegment.Read(stored.Json), 0);
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        {
+            throw Lost(failure);
+        }
+
+        return cursor.Rows.Count > 0 ? true : throw Lost(cause: null);
+
+        InvalidDataException Lost(Exception? cause) => new(
+            $"The store has {(cause is null ? "lost" : "damaged")} the rows in its record {SegmentRecords.KeyOf(room, cursor.Run!.Id, number)}. "
+            + $"Import a backup that has the records of the type {SegmentRecords.Type}.",
+            cause);
+    }
+}
