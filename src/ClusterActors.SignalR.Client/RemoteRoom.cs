@@ -30,7 +30,7 @@ public sealed class RemoteRoom
     /// The calls of a connection to one room take effect in the order in which you make them, also if you do not await each one. A failed call
     /// does not stop the later ones. If the connection's user changes meanwhile, the call ends with the code <c>user-changed</c>.
     /// <para>
-    /// It returns when each loop over <see cref="WatchAsync"/> of this room has handled a view with its save. It waits at most 10 seconds for
+    /// It returns when each loop over the view or a query of this room has handled a view with its save. It waits at most 10 seconds for
     /// that view, and one more for a busy loop. A loop can make a call itself, and then gets the save with its next view.
     /// </para>
     /// </remarks>
@@ -65,20 +65,23 @@ public sealed class RemoteRoom
     /// <param name="options">Receives the failures.</param>
     /// <param name="cancel">Ends the watch.</param>
     /// <exception cref="JsonException">The view does not fit <typeparamref name="TView"/>.</exception>
-    public async IAsyncEnumerable<TView> WatchAsync<TView>(LiveOptions? options = null, [EnumeratorCancellation] CancellationToken cancel = default)
+    public IAsyncEnumerable<TView> WatchAsync<TView>(LiveOptions? options = null, CancellationToken cancel = default) =>
+        ReadViewsAsync<TView>(SourceOf(RoomWire.Watch, "watch"), options, cancel);
+
+    /// <summary>Returns the result of a query that the server offers with <c>Watch</c>, and each new one, with the guarantees of the view.</summary>
+    /// <remarks>A connection watches at most 100 queries. A further one reports the code <c>overloaded</c>, and tries again.</remarks>
+    /// <typeparam name="TResult">The type into which the result is deserialized.</typeparam>
+    /// <param name="name">The name of the query, which is that of its type on the server unless it has <c>[RoomCall]</c>.</param>
+    /// <param name="input">An object with the members of the query. It is serialized immediately.</param>
+    /// <param name="options">Receives the failures.</param>
+    /// <param name="cancel">Ends the watch.</param>
+    /// <exception cref="CommandException">The input cannot be serialized.</exception>
+    /// <exception cref="JsonException">The result does not fit <typeparamref name="TResult"/>.</exception>
+    [OverloadResolutionPriority(-1)]
+    public IAsyncEnumerable<TResult> WatchAsync<TResult>(string name, object? input = null, LiveOptions? options = null, CancellationToken cancel = default)
     {
-        using var progress = new ViewProgress();
-        _shared.Add(progress);
-        try
-        {
-            var stream = new ViewStream<TView>(SourceOf(RoomWire.Watch, "watch"), options ?? new(), progress);
-            await foreach (var view in stream.ReadAsync(cancel).ConfigureAwait(false))
-                yield return view;
-        }
-        finally
-        {
-            _shared.Remove(progress);
-        }
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return ReadViewsAsync<TResult>(SourceOf(RoomWire.Query, name, name, Serialize($"{_type}.{name}", input)), options, cancel);
     }
 
     /// <summary>Returns each entry of the room's history once and in order, and then waits for new ones.</summary>
@@ -99,8 +102,26 @@ public sealed class RemoteRoom
             yield return change;
     }
 
-    private StreamSource SourceOf(string method, string verb) =>
-        new(_client.Connection, method, [_type, _id]) { Name = $"{_type}.{verb}", Channel = _client.Channel, Json = _json };
+    private StreamSource SourceOf(string method, string verb, params object?[] args) =>
+        new(_client.Connection, method, [_type, _id, .. args]) { Name = $"{_type}.{verb}", Channel = _client.Channel, Json = _json };
+
+    private async IAsyncEnumerable<TView> ReadViewsAsync<TView>(StreamSource source, LiveOptions? options, [EnumeratorCancellation] CancellationToken cancel)
+    {
+        // Each loop over a query needs a place of its own.
+        var own = source with { };
+        using var progress = new ViewProgress();
+        _shared.Add(progress);
+        try
+        {
+            await foreach (var view in new ViewStream<TView>(own, options ?? new(), progress).ReadAsync(cancel).ConfigureAwait(false))
+                yield return view;
+        }
+        finally
+        {
+            _shared.Remove(progress);
+            _client.Channel.Release(own);
+        }
+    }
 
     // The call has its place in the lane before the first await, which gives it its order.
     private async Task<JsonElement> RunAsync(string name, object? input, TimeSpan? timeout, CancellationToken cancel)

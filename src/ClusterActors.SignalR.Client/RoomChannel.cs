@@ -34,6 +34,7 @@ internal sealed class RoomChannel(HubConnection connection) : ICommandChannel
     private readonly ConnectionMonitor _monitor = ConnectionMonitor.Of(connection);
     private readonly ConnectionUser _user = ConnectionUser.Of(connection);
     private readonly Lock _gate = new();
+    private readonly HashSet<StreamSource> _queries = new(ReferenceEqualityComparer.Instance);
     private Session? _session;
     private volatile int _maxInFlight = 1;
 
@@ -56,7 +57,7 @@ internal sealed class RoomChannel(HubConnection connection) : ICommandChannel
     {
         if (GetSession() is not { Limits: { } limits } session)
             throw new AttemptException(new AttemptFailure.NoOutcome { HasProof = true }, ConnectionLost().Message);
-        if (JsonSerializer.SerializeToUtf8Bytes(args[..^1], LikeSignalR).Length > limits.MaxCallBytes)
+        if (IsTooLarge(args[..^1], limits))
             throw new AttemptException(TooLarge, TooLarge.Reason);
 
         JsonElement reply;
@@ -79,7 +80,7 @@ internal sealed class RoomChannel(HubConnection connection) : ICommandChannel
     }
 
     /// <summary>Returns the items of one stream, and throws the error in its last item.</summary>
-    public async IAsyncEnumerable<object?> StreamAsync(string method, object?[] args, [EnumeratorCancellation] CancellationToken close)
+    public async IAsyncEnumerable<object?> StreamAsync(StreamSource source, object?[] args, [EnumeratorCancellation] CancellationToken close)
     {
         Session? session;
         while ((session = GetSession())?.Limits is null)
@@ -92,7 +93,9 @@ internal sealed class RoomChannel(HubConnection connection) : ICommandChannel
             close.ThrowIfCancellationRequested();
         }
 
-        await foreach (var item in connection.StreamAsyncCore<JsonElement>(method, args, close).ConfigureAwait(false))
+        if (source.Method == RoomWire.Query)
+            Admit(source, session.Limits);
+        await foreach (var item in connection.StreamAsyncCore<JsonElement>(source.Method, args, close).ConfigureAwait(false))
         {
             if (session.Lifetime.IsCompleted)
                 throw ConnectionLost();
@@ -100,8 +103,31 @@ internal sealed class RoomChannel(HubConnection connection) : ICommandChannel
         }
     }
 
+    /// <summary>Frees the place of a watched query, which it has kept through its failures and reconnects.</summary>
+    public void Release(StreamSource query)
+    {
+        lock (_gate)
+            _queries.Remove(query);
+    }
+
+    // SignalR closes a connection at a message that is too large.
+    private static bool IsTooLarge(object?[] args, HubLimits limits) => JsonSerializer.SerializeToUtf8Bytes(args, LikeSignalR).Length > limits.MaxCallBytes;
+
     // A stream does not report this type, because the connection has its own status.
     private static OperationCanceledException ConnectionLost() => new("The connection is lost.");
+
+    /// <summary>Gives a query a place, or fails its stream here, so that its retries cost the server nothing.</summary>
+    private void Admit(StreamSource query, HubLimits limits)
+    {
+        if (IsTooLarge(query.Args, limits))
+            throw new StreamException(TooLarge.Reason, TooLarge.Code!) { IsRefusal = true };
+        lock (_gate)
+        {
+            if (!_queries.Contains(query) && _queries.Count >= limits.MaxQueries)
+                throw new StreamException($"This connection watches {limits.MaxQueries} queries, which is the limit. End one first.", "overloaded");
+            _queries.Add(query);
+        }
+    }
 
     /// <summary>Returns the session of the present connection, and sends its hello if that is due.</summary>
     private Session? GetSession()

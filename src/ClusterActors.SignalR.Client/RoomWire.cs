@@ -16,7 +16,8 @@ internal sealed record ViewVersion(long Epoch, long Count)
 /// <summary>What a hub of <c>MapRoomHub</c> tells a new connection.</summary>
 /// <param name="MaxCalls">The calls that may be in flight.</param>
 /// <param name="MaxCallBytes">The size of a call's arguments as a JSON array; <see langword="null"/> if there is no limit.</param>
-internal sealed record HubLimits(int MaxCalls, long? MaxCallBytes);
+/// <param name="MaxQueries">The queries that may be watched; <see langword="null"/> if there is no limit.</param>
+internal sealed record HubLimits(int MaxCalls, long? MaxCallBytes, long? MaxQueries);
 
 /// <summary>The methods of a hub of <c>MapRoomHub</c>, and the form of their replies and items. <c>wire.ts</c> is the page's side.</summary>
 internal static class RoomWire
@@ -24,6 +25,7 @@ internal static class RoomWire
     public const string Hello = "ClusterActors.Hello";
     public const string Call = "ClusterActors.Call";
     public const string Watch = "ClusterActors.Watch";
+    public const string Query = "ClusterActors.Query";
     public const string Follow = "ClusterActors.Follow";
 
     // Whether a connection has room objects, or names these methods itself. The hello changes their replies, so it cannot do both.
@@ -35,11 +37,12 @@ internal static class RoomWire
     /// <exception cref="InvalidOperationException">It is one of these methods, and the connection has room objects.</exception>
     public static void UseMethod(HubConnection connection, string method)
     {
-        if (method is Call or Watch or Follow or "ClusterActors.Older" or "ClusterActors.Presence")
+        if (method is Call or Watch or Query or Follow or "ClusterActors.Older" or "ClusterActors.Presence")
             Use(connection, roomObjects: false);
     }
 
-    public static HubLimits ReadHello(JsonElement reply) => new(reply.GetProperty("maxCalls").GetInt32(), NumberIn(reply, "maxCallBytes"));
+    public static HubLimits ReadHello(JsonElement reply) =>
+        new(reply.GetProperty("maxCalls").GetInt32(), NumberIn(reply, "maxCallBytes"), NumberIn(reply, "maxQueries"));
 
     /// <summary>Returns the version of a reply or of a view's item. A query and a decorated room have none.</summary>
     public static ViewVersion? VersionOf(JsonElement message) =>

@@ -27,5 +27,5 @@ internal sealed record StreamSource(HubConnection Connection, string Method, obj
 
     /// <summary>Opens a stream without a type.</summary>
     public IAsyncEnumerable<object?> Open(object?[] furtherArgs, CancellationToken close) =>
-        Channel?.StreamAsync(Method, [.. Args, .. furtherArgs], close) ?? Connection.StreamAsyncCore<object?>(Method, [.. Args, .. furtherArgs], close);
+        Channel?.StreamAsync(this, [.. Args, .. furtherArgs], close) ?? Connection.StreamAsyncCore<object?>(Method, [.. Args, .. furtherArgs], close);
 }

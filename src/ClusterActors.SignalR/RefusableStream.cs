@@ -39,6 +39,9 @@ internal sealed class RefusableStream(string invocationId, StreamLimit limit) : 
     /// <inheritdoc cref="StreamLimit.Open"/>
     public void Open() => limit.Open(this);
 
+    /// <inheritdoc cref="StreamLimit.CountAsQuery"/>
+    public void CountAsQuery(CancellationToken canceled) => limit.CountAsQuery(this, canceled);
+
     public void Close() => limit.Close(this);
 
     protected override bool OnFailure(Exception failure, bool isCanceled)

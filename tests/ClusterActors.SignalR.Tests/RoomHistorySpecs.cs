@@ -62,8 +62,8 @@ public sealed class RoomHistorySpecs
                     break;
                 case "opened":
                     _stream = await server.Streams.ReadAsync(end);
-                    Assert.Equal(
-                        $"ClusterActors.{name} board a {Optional(step, "after")}".TrimEnd(), $"{_stream.Target} {string.Join(' ', _stream.Arguments)}");
+                    var further = name == "Query" ? """Find {"text":"a"}""" : Optional(step, "after").ToString();
+                    Assert.Equal($"ClusterActors.{name} board a {further}".TrimEnd(), $"{_stream.Target} {string.Join(' ', _stream.Arguments)}");
                     break;
                 case "item":
                     _stream!.Give(first.Value);
@@ -143,9 +143,14 @@ public sealed class RoomHistorySpecs
                 OnError = failure => _seen["errors"].Enqueue((failure as StreamException)?.Code ?? failure.Message),
                 OnTrimmed = first => _seen["entries"].Enqueue($"trimmed to {first}"),
             };
-            var values = kind == "watch" ? room.WatchAsync<string>(options, end) : room.FollowAsync<string>(options, end).Select(entry => entry.Value);
+            var values = kind switch
+            {
+                "watch" => room.WatchAsync<string>(options, end),
+                "query" => room.WatchAsync<string>("Find", new { Text = "a" }, options, end),
+                _ => room.FollowAsync<string>(options, end).Select(entry => entry.Value),
+            };
             await foreach (var value in values.ConfigureAwait(false))
-                _seen[kind == "watch" ? "views" : "entries"].Enqueue(value);
+                _seen[kind == "follow" ? "entries" : "views"].Enqueue(value);
         }
     }
 
@@ -156,12 +161,18 @@ public sealed class RoomHistorySpecs
     public async Task Each_history_has_its_outcomes()
     {
         var table = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "room-histories.json"));
-        var histories = JsonSerializer.Deserialize<History[]>(table, JsonSerializerOptions.Web)!;
+
+        // What holds for the view holds for a query.
+        var ofQueries = table.Replace("\"read\": \"watch\"", "\"read\": \"query\"", StringComparison.Ordinal)
+            .Replace("\"opened\": \"Watch\"", "\"opened\": \"Query\"", StringComparison.Ordinal);
+        History[] histories = [.. Read(table), .. Read(ofQueries).Where(history => history.Steps.Any(step => step.TryGetProperty("read", out _)))];
 
         var failures = await Task.WhenAll(histories.Select(PlayAsync));
 
         Assert.NotEmpty(histories);
         Assert.All(failures, failure => Assert.True(failure is null, failure));
+
+        static History[] Read(string json) => JsonSerializer.Deserialize<History[]>(json, JsonSerializerOptions.Web)!;
     }
 
     /// <summary>Returns the step that has failed, with the reason.</summary>

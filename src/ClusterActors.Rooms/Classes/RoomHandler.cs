@@ -10,6 +10,12 @@ namespace ClusterActors.Rooms.Classes;
 /// <param name="Reply">The type of the reply; <see langword="null"/> if there is none.</param>
 internal sealed record RoomHandler(MethodInfo Method, Type Call, Type? Reply)
 {
+    /// <summary>Whether the method returns a task.</summary>
+    public bool CanAwait => Method.ReturnType != (Reply ?? typeof(void));
+
+    /// <summary>Whether the call is an <see cref="IRoomQuery{TReply}"/>.</summary>
+    public bool IsQuery => Reply is not null && Call.IsAssignableTo(typeof(IRoomQuery<>).MakeGenericType(Reply));
+
     /// <summary>Finds the handlers of a class. The analyzer of the package follows the same rules.</summary>
     /// <exception cref="ArgumentException">A handler is <c>async void</c>.</exception>
     public static IEnumerable<RoomHandler> AllOf(Type room)

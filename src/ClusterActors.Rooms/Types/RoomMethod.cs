@@ -60,8 +60,8 @@ internal abstract class RoomMethod(string name, JsonCarrier call)
         var method = handler.Reply is null ? typeof(WithoutReply) : typeof(WithReply<>).MakeGenericType(handler.Reply);
         var created = (RoomMethod)Activator.CreateInstance(
             method, BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions, null, [name, handler, json], null)!;
-        created.CanAwait = handler.Method.ReturnType != (handler.Reply ?? typeof(void));
-        created.IsQuery = handler.Reply is { } reply && handler.Call.IsAssignableTo(typeof(IRoomQuery<>).MakeGenericType(reply));
+        created.CanAwait = handler.CanAwait;
+        created.IsQuery = handler.IsQuery;
         return created;
     }
 

@@ -5,7 +5,8 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.SignalR.RoomHubs;
 
-/// <summary>Shows the application's filters a read of older entries as a follow from the start, so that a filter for a history guards both.</summary>
+/// <summary>Shows the application's filters a read of older entries as a follow from the start, and the watch of a query as that of the view.</summary>
+/// <remarks>So a filter that guards a history or a view guards all ways to read the same data.</remarks>
 internal sealed class FilteredMethods : IHubFilter
 {
     /// <summary>Calls the method that has passed all filters. For a replaced context, SignalR would look its C# name up among those on the wire.</summary>
@@ -31,6 +32,8 @@ internal sealed class FilteredMethods : IHubFilter
             var cancellation = (CancellationToken)arguments[^1]!;
             if (method == nameof(RoomHub.WatchPresenceInRoomAsync))
                 return await hub.WatchPresenceInRoomAsync(services, type, id, cancellation).ConfigureAwait(false);
+            if (hub.Query is var (name, input))
+                return await hub.WatchQueryOfRoomAsync(services, type, id, name, input, cancellation).ConfigureAwait(false);
             var opening = method == nameof(RoomHub.WatchRoomAsync) ? hub.WatchRoomAsync(services, type, id, cancellation)
                 : hub.OlderRange is not var (before, limit) ? hub.FollowRoomAsync(services, type, id, (long)arguments[3]!, cancellation)
                 : arguments[3] is 0L ? hub.ReadOlderEntriesOfRoomAsync(services, type, id, before, limit, cancellation)
@@ -40,13 +43,23 @@ internal sealed class FilteredMethods : IHubFilter
     }
 
     private static readonly MethodInfo Follow = typeof(RoomHub).GetMethod(nameof(RoomHub.FollowRoomAsync))!;
+    private static readonly MethodInfo Watch = typeof(RoomHub).GetMethod(nameof(RoomHub.WatchRoomAsync))!;
 
     public ValueTask<object?> InvokeMethodAsync(HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {
-        if (invocationContext.HubMethod.DeclaringType != typeof(RoomHub) || invocationContext.HubMethodName != nameof(RoomHub.ReadOlderEntriesOfRoomAsync))
+        if (invocationContext.HubMethod.DeclaringType != typeof(RoomHub))
             return next(invocationContext);
         var (hub, arguments) = ((RoomHub)invocationContext.Hub, invocationContext.HubMethodArguments);
-        hub.OlderRange = ((long?)arguments[3], (int)arguments[4]!);
-        return next(new(invocationContext.Context, invocationContext.ServiceProvider, hub, Follow, [.. arguments.Take(3), 0L, arguments[^1]]));
+        switch (invocationContext.HubMethodName)
+        {
+            case nameof(RoomHub.ReadOlderEntriesOfRoomAsync):
+                hub.OlderRange = ((long?)arguments[3], (int)arguments[4]!);
+                return next(new(invocationContext.Context, invocationContext.ServiceProvider, hub, Follow, [.. arguments.Take(3), 0L, arguments[^1]]));
+            case nameof(RoomHub.WatchQueryOfRoomAsync):
+                hub.Query = ((string?)arguments[3], (JsonElement)arguments[4]!);
+                return next(new(invocationContext.Context, invocationContext.ServiceProvider, hub, Watch, [.. arguments.Take(3), arguments[^1]]));
+            default:
+                return next(invocationContext);
+        }
     }
 }

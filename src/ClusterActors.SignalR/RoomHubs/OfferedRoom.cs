@@ -17,6 +17,8 @@ internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IR
 
     public Dictionary<string, OfferedCall> Calls { get; } = new(StringComparer.Ordinal);
 
+    public Dictionary<string, OfferedQuery> Queries { get; } = new(StringComparer.Ordinal);
+
     public OfferedView? View { get; set; }
 
     public OfferedHistory? History { get; set; }
@@ -25,7 +27,7 @@ internal sealed record OfferedRoom(RoomClass Class, RoomIds Ids, Func<string, IR
 
     public OfferedPresence? Presence { get; set; }
 
-    public IEnumerable<Offer> Offers => Calls.Values.Concat<Offer?>([View, History, Older, Presence]).OfType<Offer>();
+    public IEnumerable<Offer> Offers => Calls.Values.Concat<Offer?>([.. Queries.Values, View, History, Older, Presence]).OfType<Offer>();
 }
 
 /// <summary>One thing that a page can do with a room.</summary>
@@ -42,6 +44,12 @@ internal delegate Task<object?> RunCall(IRoomRef room, JsonElement input, PageCa
 
 /// <summary>A call. <c>Reply</c> is null if the call has none.</summary>
 internal sealed record OfferedCall(string Name, string? Policy, AnnotatedType Input, AnnotatedType? Reply, RunCall Run) : Offer(Name, Policy);
+
+/// <summary>Reads a page's input, and returns the changes of the query's result.</summary>
+internal delegate ValueTask<IAsyncEnumerable<RoomChange>> OpenQuery(IRoomRef room, JsonElement input, PageCaller caller, CancellationToken cancellation);
+
+/// <summary>A query that a page can watch.</summary>
+internal sealed record OfferedQuery(string Name, string? Policy, AnnotatedType Input, AnnotatedType Result, OpenQuery Open) : Offer(Name, Policy);
 
 /// <summary>A view. <c>Viewer</c> is empty for a shared view, and null for the user's own.</summary>
 internal sealed record OfferedView(string Name, string? Policy, AnnotatedType Type, string? Viewer) : Offer(Name, Policy);

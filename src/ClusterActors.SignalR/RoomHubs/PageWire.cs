@@ -54,6 +54,7 @@ internal static class PageWire
             writer.WriteNumber("maxCallBytes"u8, bytes);
         else
             writer.WriteNull("maxCallBytes"u8);
+        writer.WriteNumber("maxQueries"u8, StreamLimit.MaxQueries);
     });
 
     /// <summary>Returns the last item of a stream that has failed.</summary>

@@ -20,8 +20,9 @@ namespace ClusterActors.RoomHubs;
 /// <remarks>
 /// It accepts only the JSON protocol. A page's calls to one room run in order, and those to different rooms concurrently. Your own methods run one
 /// at a time beside them, unless you raise <see cref="HubOptions.MaximumParallelInvocationsPerClient"/>.
-/// Hub filters see each call as <c>CallRoomAsync</c> with six arguments, each watch as <c>WatchRoomAsync</c> with four, each read of a history as
-/// <c>FollowRoomAsync</c>, and presence as <c>WatchPresenceInRoomAsync</c>. The first three arguments are always the services, the type and the id.
+/// Hub filters see each call as <c>CallRoomAsync</c> with six arguments, each watch of a view or a query as <c>WatchRoomAsync</c> with four, each
+/// read of a history as <c>FollowRoomAsync</c>, and presence as <c>WatchPresenceInRoomAsync</c>. The first three arguments are always the services,
+/// the type and the id.
 /// </remarks>
 public partial class RoomHub : Hub
 {
@@ -36,6 +37,9 @@ public partial class RoomHub : Hub
 
     /// <summary>The client's arguments, if <see cref="FilteredMethods"/> has shown a read of older entries as a follow.</summary>
     internal (long? Before, int Limit)? OlderRange { get; set; }
+
+    /// <summary>The client's arguments, if <see cref="FilteredMethods"/> has shown the watch of a query as that of the view.</summary>
+    internal (string? Name, JsonElement Input)? Query { get; set; }
 
     /// <summary>The place that was reserved for the invocation when it arrived.</summary>
     internal OwnInvocations.Place? Place { get; set; }
@@ -80,10 +84,21 @@ public partial class RoomHub : Hub
         var offered = RoomOf(type);
         var view = offered.View ?? throw NotOffered($"the view of the room {type}");
         var (room, _) = await AdmitAsync(services, offered, id, view).ConfigureAwait(false);
-        var changes = room.WatchChangesAsync(view.Viewer, cancellation);
-        if (HasVersions && changes is RoomStream<RoomChange> { WithVersions: { } versioned })
-            changes = versioned(Page.Watches);
-        return await offered.StartStreamAsync(view, room, ExactNumbers.Checked(changes), Context, services).ConfigureAwait(false);
+        return await StartWatchAsync(services, offered, view, room, room.WatchChangesAsync(view.Viewer, cancellation)).ConfigureAwait(false);
+    }
+
+    /// <summary>Serves the function <c>query</c> of a page.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
+    [HubMethodName("ClusterActors.Query")]
+    public async Task<IAsyncEnumerable<object>> WatchQueryOfRoomAsync(
+        [FromServices] IServiceProvider services, string? type, string? id, string? name, JsonElement input, CancellationToken cancellation)
+    {
+        var offered = RoomOf(type);
+        var query = offered.Queries.GetValueOrDefault(name ?? "") ?? throw NotOffered($"a watch of the query {Wording.Quote(name ?? "")} of the room {type}");
+        RefusableStream.Current?.CountAsQuery(cancellation);
+        var (room, caller) = await AdmitAsync(services, offered, id, query).ConfigureAwait(false);
+        var changes = await query.Open(room, input, caller, cancellation).ConfigureAwait(false);
+        return await StartWatchAsync(services, offered, query, room, changes).ConfigureAwait(false);
     }
 
     /// <summary>Serves the function <c>follow</c> of a page.</summary>
@@ -149,6 +164,7 @@ public partial class RoomHub : Hub
         return method switch
         {
             nameof(WatchRoomAsync) => room?.View,
+            nameof(WatchQueryOfRoomAsync) => room?.Queries.GetValueOrDefault(arguments[3] as string ?? ""),
             nameof(FollowRoomAsync) => room?.History,
             nameof(ReadOlderEntriesOfRoomAsync) => room?.Older,
             nameof(WatchPresenceInRoomAsync) => room?.Presence,
@@ -173,6 +189,14 @@ public partial class RoomHub : Hub
         // The policy comes first, so that a user who does not meet it cannot find out which rooms exist.
         await new OfferPolicy(offer, Context, room.Id).CheckAsync(services).ConfigureAwait(false);
         return offered.Ids.Listed?.Contains(name) ?? true ? (room, caller) : throw Refusal("The room does not exist.", "not-found");
+    }
+
+    private ValueTask<IAsyncEnumerable<RoomChange>> StartWatchAsync(
+        IServiceProvider services, OfferedRoom offered, Offer offer, IRoomRef room, IAsyncEnumerable<RoomChange> changes)
+    {
+        if (HasVersions && changes is RoomStream<RoomChange> { WithVersions: { } versioned })
+            changes = versioned(Page.Watches);
+        return offered.StartStreamAsync(offer, room, ExactNumbers.Checked(changes), Context, services);
     }
 
     private string OwnId(string? id)

@@ -63,6 +63,8 @@ public sealed class RoomOffer
         var (name, handler) = _room.Class.Calls.FirstOrDefault(each => each.Value.Call == typeof(TCall));
         if (handler is null)
             throw Mistake(subject, "The room has no public method Handle that takes this call and returns its reply.");
+        if (_room.Queries.ContainsKey(name))
+            throw Mistake(subject, "Watch offers it as a call too. Remove the Call.");
         Check(subject, isOffered: _room.Calls.ContainsKey(name), policy);
         if ((UnreadableInputs.Describe(typeof(TInput), Json.Input.Options) ?? DescribeIgnoredRule(create.Method, typeof(TInput))) is { } problem)
             throw Mistake(subject, problem);
@@ -77,6 +79,35 @@ public sealed class RoomOffer
             handler.Reply is null ? null : ResultOf(handler.Method, handler.Reply),
             async (room, json, caller, key, cancellation) =>
                 await send(room, await Json.Reader.ReadCallAsync(json, input, create, caller, cancellation).ConfigureAwait(false), key).ConfigureAwait(false));
+        return this;
+    }
+
+    /// <summary>Lets a page watch the result of a query, for any input. The page can also call the query once.</summary>
+    /// <remarks>
+    /// The input is read and validated like that of <see cref="Call{TCall}"/>, and may have 4 KiB of JSON. The room's rules must allow both
+    /// <see cref="RoomAccess.Read"/> and <see cref="RoomAccess.Call"/>. A connection watches at most 100 queries.
+    /// </remarks>
+    /// <typeparam name="TQuery">An <see cref="IRoomQuery{TReply}"/> whose handler does not return a task.</typeparam>
+    /// <param name="policy">An authorization policy that the user must meet while the watch lasts. Its resource is the <see cref="PageCaller"/>.</param>
+    /// <exception cref="InvalidOperationException">The room has no such handler, the query is offered already, or the policy is unknown.</exception>
+    public RoomOffer Watch<TQuery>(string? policy = null)
+        where TQuery : notnull
+    {
+        var subject = $"the query {typeof(TQuery).Name}";
+        var (name, handler) = _room.Class.Calls.FirstOrDefault(each => each.Value.Call == typeof(TQuery));
+        if (handler is not { IsQuery: true })
+            throw Mistake(subject, "It must be an IRoomQuery<TReply>, and the room needs a public method Handle that takes it and returns TReply.");
+        if (handler.CanAwait)
+            throw Mistake(subject, "Only a synchronous query can be watched. Let its handler return the result instead of a task, or offer it with Call.");
+        Check(subject, isOffered: _room.Queries.ContainsKey(name), policy);
+        if (_room.Calls.ContainsKey(name))
+            throw Mistake(subject, "Watch offers it as a call too. Remove the Call.");
+
+        Call<TQuery>(policy);
+        var open = typeof(RoomOffer).GetMethod(nameof(OpenerOf), BindingFlags.NonPublic | BindingFlags.Instance)!
+            .MakeGenericMethod(typeof(TQuery), handler.Reply!).CreateDelegate<Func<AnnotatedType, OpenQuery>>(this);
+        var call = _room.Calls[name];
+        _room.Queries[name] = new OfferedQuery($"{_room.Name}.watch.{name}", policy, call.Input, call.Reply!, open(call.Input));
         return this;
     }
 
@@ -128,7 +159,7 @@ public sealed class RoomOffer
         return this;
     }
 
-    /// <summary>Lets the view, history and presence that you have listed so far check their policies less often, for a busy room.</summary>
+    /// <summary>Lets the view, queries, history and presence that you have listed so far check their policies less often, for a busy room.</summary>
     /// <remarks>
     /// By default, each page's stream checks its policy before each batch of items. With an interval, <b>a user who no longer meets the policy
     /// can read on for that long.</b> Calls, new streams and the room's <see cref="IRoomAccess"/> are always checked.
@@ -140,7 +171,9 @@ public sealed class RoomOffer
         ArgumentOutOfRangeException.ThrowIfLessThan(interval, TimeSpan.Zero);
         var streams = _room.Offers.Where(offer => offer is { Policy: not null } and not OfferedCall).ToList();
         streams.ForEach(stream => stream.CheckInterval = interval);
-        return streams.Count > 0 ? this : throw Mistake("an interval for the policies", "List it after a View, History or Presence that has a policy.");
+        return streams.Count > 0
+            ? this
+            : throw Mistake("an interval for the policies", "List it after a View, Watch, History or Presence that has a policy.");
     }
 
     /// <summary>Finds an attribute that a minimal API would enforce on such a function, and that an offer would ignore.</summary>
@@ -165,6 +198,12 @@ public sealed class RoomOffer
         var reply = call is IRoomQuery<TReply> query ? room.CallAsync(query) : room.CallOnceAsync((IRoomCall<TReply>)call, key);
         return Json.Write(await reply.ConfigureAwait(false));
     }
+
+    private OpenQuery OpenerOf<TQuery, TReply>(AnnotatedType input)
+        where TQuery : IRoomQuery<TReply> =>
+        async (room, json, caller, cancellation) => room.WatchChangesAsync(
+            await Json.Reader.ReadCallAsync(json, input, static (TQuery query, PageCaller _) => query, caller, cancellation).ConfigureAwait(false),
+            cancellation);
 
     private async IAsyncEnumerable<HistoryChange<JsonElement>> WriteAsync<TEntry>(
         IAsyncEnumerable<HistoryChange<TEntry>> changes, [EnumeratorCancellation] CancellationToken cancellation)

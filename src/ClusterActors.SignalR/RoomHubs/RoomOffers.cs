@@ -32,7 +32,7 @@ public sealed class RoomOffers
     /// <summary>The offered room types by their names.</summary>
     internal Dictionary<string, OfferedRoom> Rooms { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Offers a room type under the name in its <see cref="RoomAttribute"/>. Add its calls, view, history and presence to it.</summary>
+    /// <summary>Offers a room type under the name in its <see cref="RoomAttribute"/>. Add its calls, view, queries, history and presence to it.</summary>
     /// <typeparam name="TRoom">The room's class.</typeparam>
     /// <param name="ids">Which rooms of that type a page can name.</param>
     /// <exception cref="InvalidOperationException">The class is not registered, or is offered already.</exception>
@@ -84,6 +84,6 @@ public sealed class RoomOffers
     internal void CheckComplete()
     {
         if (Rooms.Values.FirstOrDefault(room => !room.Offers.Any()) is { } empty)
-            throw new InvalidOperationException($"Nothing of the room {empty.Class.Type.Name} is offered. Add Call, View, History or Presence.");
+            throw new InvalidOperationException($"Nothing of the room {empty.Class.Type.Name} is offered. Add Call, View, Watch, History or Presence.");
     }
 }

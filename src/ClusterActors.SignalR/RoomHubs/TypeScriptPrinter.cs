@@ -43,11 +43,20 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         export type RoomClientRef<R extends { calls: object }> = {
           call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">, RoomClientOptions & {
             optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
+            optimisticQueries?: R extends { queries: infer Q } ? {
+              [K in keyof Q]?: (result: PartOf<Q[K], "result">, input: PartOf<Q[K], "input">) => PartOf<Q[K], "result">;
+            } : never;
             confirmUnload?: boolean;
           }>): Promise<PartOf<R["calls"][N], "reply">>;
         } & (R extends { view: infer V } ? {
           watch(onView: (view: V) => void, options?: RoomClientStreamOptions): () => void;
           readonly view: RoomClientStore<{ view: V | undefined; error: RoomClientError | undefined }>;
+        } : {}) & (R extends { queries: infer Q } ? {
+          query<N extends keyof Q>(name: N, ...input: RoomClientArguments<PartOf<Q[N], "input">, never>): {
+            readonly input: PartOf<Q[N], "input">;
+            watch(onResult: (result: PartOf<Q[N], "result">) => void, options?: RoomClientStreamOptions): () => void;
+            readonly view: RoomClientStore<{ view: PartOf<Q[N], "result"> | undefined; error: RoomClientError | undefined }>;
+          };
         } : {}) & (R extends { entry: infer E } ? {
           follow(onEntry: (entry: E, number: number) => void, options?: RoomClientStreamOptions & {
             after?: number;
@@ -188,6 +197,8 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
         var listed = room.Ids.Listed?.Order(StringComparer.Ordinal).Select(Literal);
         yield return $"id: {(room.Ids.IsOwn ? "null" : string.Join(" | ", listed ?? ["string"]))}";
         yield return $"calls: {Block(room.Calls.Select(call => $"{Key(call.Key)}: {PrintCall(call.Value)}"))}";
+        if (room.Queries.Count > 0)
+            yield return $"queries: {Block(room.Queries.Select(query => $"{Key(query.Key)}: {PrintQuery(query.Value)}"))}";
         if (room.View is { } view)
             yield return $"view: {Print(view.Type, json.Output)}";
         if (room.History is { } history)
@@ -198,6 +209,8 @@ internal sealed partial class TypeScriptPrinter(IEnumerable<OfferedRoom> rooms, 
 
     private string PrintCall(OfferedCall call) =>
         $"{{ input: {Print(call.Input, json.Input)}; reply: {(call.Reply is null ? "void" : Print(call.Reply, json.Output))} }}";
+
+    private string PrintQuery(OfferedQuery query) => $"{{ input: {Print(query.Input, json.Input)}; result: {Print(query.Result, json.Output)} }}";
 
     /// <param name="type">The declared type.</param>
     /// <param name="direction">The contracts.</param>

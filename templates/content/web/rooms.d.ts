@@ -35,11 +35,20 @@ export interface ConnectedRoomClient extends RoomClient {
 export type RoomClientRef<R extends { calls: object }> = {
   call<N extends keyof R["calls"]>(name: N, ...rest: RoomClientArguments<PartOf<R["calls"][N], "input">, RoomClientOptions & {
     optimistic?: (view: PartOf<R, "view">) => PartOf<R, "view">;
+    optimisticQueries?: R extends { queries: infer Q } ? {
+      [K in keyof Q]?: (result: PartOf<Q[K], "result">, input: PartOf<Q[K], "input">) => PartOf<Q[K], "result">;
+    } : never;
     confirmUnload?: boolean;
   }>): Promise<PartOf<R["calls"][N], "reply">>;
 } & (R extends { view: infer V } ? {
   watch(onView: (view: V) => void, options?: RoomClientStreamOptions): () => void;
   readonly view: RoomClientStore<{ view: V | undefined; error: RoomClientError | undefined }>;
+} : {}) & (R extends { queries: infer Q } ? {
+  query<N extends keyof Q>(name: N, ...input: RoomClientArguments<PartOf<Q[N], "input">, never>): {
+    readonly input: PartOf<Q[N], "input">;
+    watch(onResult: (result: PartOf<Q[N], "result">) => void, options?: RoomClientStreamOptions): () => void;
+    readonly view: RoomClientStore<{ view: PartOf<Q[N], "result"> | undefined; error: RoomClientError | undefined }>;
+  };
 } : {}) & (R extends { entry: infer E } ? {
   follow(onEntry: (entry: E, number: number) => void, options?: RoomClientStreamOptions & {
     after?: number;

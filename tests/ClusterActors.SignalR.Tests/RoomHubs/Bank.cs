@@ -22,6 +22,8 @@ public sealed class Bank() : RoomHubSite(AddRooms, Map)
 
     public sealed record Balance : IRoomQuery<int>;
 
+    public sealed record Interest(int Percent) : IRoomQuery<int>;
+
     [RoomCall("Freeze")]
     public sealed record Block : IRoomCall;
 
@@ -67,6 +69,8 @@ public sealed class Bank() : RoomHubSite(AddRooms, Map)
         public void Handle(Open open) => Save(0);
 
         public int Handle(Balance balance) => State;
+
+        public int Handle(Interest interest) => State * interest.Percent / 100;
 
         public void Handle(Block block) => Save(-1);
 
@@ -122,7 +126,7 @@ public sealed class Bank() : RoomHubSite(AddRooms, Map)
     public static void Offer(RoomOffers offer)
     {
         offer.Room<AccountRoom>(RoomIds.Existing).Call<Deposit>().Call<Balance>().Call<Strike>().Call<Order>().Call<Block>(policy: "staff")
-            .View().History<Line>();
+            .View().Watch<Interest>().History<Line>();
         offer.Room<CartRoom>(RoomIds.Own).Call((Item item, PageCaller by) => new Put(Checked(item.Name), by.Principal.IsInRole("boss")));
         offer.Room<LobbyRoom>(RoomIds.Only("main", "side")).View(shared: true);
     }

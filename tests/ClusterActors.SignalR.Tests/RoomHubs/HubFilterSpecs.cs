@@ -62,6 +62,7 @@ public sealed class HubFilterSpecs(HubFilterSpecs.Site site) : IClassFixture<Hub
     [Theory]
     [InlineData("It is a secret.", "ClusterActors.Watch", "secret")]
     [InlineData("It is a secret.", "ClusterActors.WatchVersions", "secret", true)]
+    [InlineData("It is a secret.", "ClusterActors.Query", "secret", "Find", 0)]
     [InlineData("It is a secret.", "ClusterActors.Follow", "secret", 0)]
     [InlineData("It is a secret.", "ClusterActors.Older", "secret", 5, 5)]
     [InlineData("(forbidden)", "ClusterActors.Older", "late", 5, 5)]

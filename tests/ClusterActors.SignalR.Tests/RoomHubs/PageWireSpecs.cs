@@ -66,7 +66,7 @@ public sealed class PageWireSpecs(PageWireSpecs.Site site) : IClassFixture<PageW
 
         var hello = await page.InvokeAsync<JsonElement>("ClusterActors.Hello");
 
-        Assert.Equal($$"""{"userTag":"{{CommandUsers.TagOf("ann")}}","maxCalls":64,"maxCallBytes":{{maxCallBytes}}}""", hello.GetRawText());
+        Assert.Equal($$"""{"userTag":"{{CommandUsers.TagOf("ann")}}","maxCalls":64,"maxCallBytes":{{maxCallBytes}},"maxQueries":100}""", hello.GetRawText());
     }
 
     [Fact]

@@ -95,6 +95,8 @@ public static class Zoo
 
     public sealed record Find(string Name) : IRoomQuery<Animal?>;
 
+    public sealed record Feed(Diet? Diet) : IRoomQuery<Animal?[]>;
+
     [Room("zoo")]
     public sealed class ZooRoom : Room<bool>, IRoomView<Everything>
     {
@@ -107,6 +109,8 @@ public static class Zoo
         }
 
         public ValueTask<Animal?> HandleAsync(Find call, CancellationToken cancel) => new(call.Name == "Leo" ? new Lion("Leo", 3) : null);
+
+        public Animal?[] Handle(Feed feed) => [null];
 
         protected override bool Initial() => false;
     }
@@ -124,5 +128,5 @@ public static class Zoo
         [new(1.5m), new YearTicket(2, new(2030, 1, 1))], new(["a"], "a", null), new([null], null, "b"), new("root", [new("leaf", [], null)], null),
         new(Guid.Empty), new("tea"), new(2), new(7), JsonElement.Parse("""{"a":[1]}"""));
 
-    public static void Offer(RoomOffers offer) => offer.Room<ZooRoom>(RoomIds.Any).Call<Echo>().Call<Find>().View().History<Everything>();
+    public static void Offer(RoomOffers offer) => offer.Room<ZooRoom>(RoomIds.Any).Call<Echo>().Call<Find>().View().Watch<Feed>().History<Everything>();
 }
