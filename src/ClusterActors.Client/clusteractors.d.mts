@@ -107,24 +107,26 @@ interface OfferedRoom {
   calls: object;
 }
 type PartOf<T, K extends string> = T extends { [key in K]: infer V; } ? V : never;
-type CallArguments<TInput, TView> = {} extends TInput ? [input?: TInput, options?: CallOptions<TView>] : [input: TInput, options?: CallOptions<TView>];
-interface CallOptions<TView> extends CommandOptions {
+type CallArguments<TInput, TOptions> = {} extends TInput ? [input?: TInput, options?: TOptions] : [input: TInput, options?: TOptions];
+interface CallOptions<TView, TQueries = never> extends CommandOptions {
   /**
    * Returns the view as it will be after the call. The room's watches get that immediately, until the real view has the call or the call fails.
    * The function gets a frozen view, and runs again for each newer one. If it throws, the error is reported, and the call continues without it.
    * While the call has no reply, newer views wait, for 30 seconds at most.
    */
   optimistic?: (view: TView) => TView;
+  /** Like `optimistic`, for each watched query of the room that has one of these names, also if it is first watched during the call. */
+  optimisticQueries?: { [TName in keyof TQueries]?: (result: PartOf<TQueries[TName], "result">, input: PartOf<TQueries[TName], "input">) => PartOf<TQueries[TName], "result">; };
 }
-interface RoomCalls<TCalls, TView = never> {
+interface RoomCalls<TCalls, TView = never, TQueries = never> {
   /**
    * Makes an offered call, and resolves with its reply. It retries like `command`, takes effect once, and rejects with a `CommandError`.
    * The calls to one room take effect in the order in which you make them, and do not wait for other rooms.
    *
-   * It resolves when each watch of the room has been given a view with its save, and at the latest 10 seconds after the reply.
+   * It resolves when each watch of the room's view and queries has been given its save, and at the latest 10 seconds after the reply.
    * It waits at most 1 second for an async callback that was already running, because that callback may be awaiting the call.
    */
-  call<TName extends keyof TCalls & string>(name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">, TView>): Promise<PartOf<TCalls[TName], "reply">>;
+  call<TName extends keyof TCalls & string>(name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">, CallOptions<TView, TQueries>>): Promise<PartOf<TCalls[TName], "reply">>;
 }
 /** A value that changes. Both functions are bound, and fit React's `useSyncExternalStore`. */
 interface LiveStore<T> {
@@ -151,6 +153,18 @@ interface RoomView<TView> {
   /** The view as a store, for a framework. A subscriber counts as a watch. All watches of a room share one stream. */
   readonly view: LiveStore<ViewState<TView>>;
 }
+/** A query with its input. It is watched like the view of a room, and its `view` is its result. */
+interface WatchedQuery<TResult, TInput = unknown> extends RoomView<TResult> {
+  /** A frozen copy of the input. */
+  readonly input: TInput;
+}
+interface RoomQueries<TQueries> {
+  /**
+   * Returns the same object for the same name and an equal input, and sends nothing. It throws if JSON cannot hold the input.
+   * A connection watches at most 100 queries. A further one gets the error `overloaded`, and begins when another one ends.
+   */
+  query<TName extends keyof TQueries & string>(name: TName, ...input: {} extends PartOf<TQueries[TName], "input"> ? [input?: PartOf<TQueries[TName], "input">] : [input: PartOf<TQueries[TName], "input">]): WatchedQuery<PartOf<TQueries[TName], "result">, PartOf<TQueries[TName], "input">>;
+}
 interface HistoryEntry<TEntry> {
   number: number;
   value: TEntry;
@@ -171,8 +185,10 @@ interface RoomPresence {
   /** Makes this user present in the room, and calls `onUsers` with the sorted identifiers of all present users. Returns a function that ends it. */
   presence(onUsers: (users: readonly string[]) => void, options?: StreamOptions): () => void;
 }
-/** One room. It has the members for its view, its history and its presence only if the server offers those. */
-type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"], PartOf<TRoom, "view">> & (TRoom extends {
+/** One room. It has the members for its view, queries, history and presence only if the server offers those. */
+type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"], PartOf<TRoom, "view">, PartOf<TRoom, "queries">> & (TRoom extends {
+  queries: infer TQueries;
+} ? RoomQueries<TQueries> : {}) & (TRoom extends {
   view: infer TView;
 } ? RoomView<TView> : {}) & (TRoom extends {
   entry: infer TEntry;
@@ -218,6 +234,10 @@ type AnyRooms = Record<string, {
   calls: Record<string, {
     input: any;
     reply: any;
+  }>;
+  queries: Record<string, {
+    input: any;
+    result: any;
   }>;
   view: any;
   entry: any;
@@ -395,4 +415,4 @@ export declare class FleetStore {
   /** Closes the connection and ends all watches. */
   close(): void;
 }
-export { type AnyRooms, type CallOptions, type CommandError, type CommandOptions, type ConnectOptions, type ConnectedRooms, FleetClient as default, type FollowOptions, type HistoryEntry, type HubConnectionLike, type LiveError, type LiveStatus, type LiveStore, type OfferedRoom, type OlderOptions, type RoomCalls, type RoomClient, type RoomConnection, type RoomHistory, type RoomPresence, type RoomRef, type RoomView, type StatusState, type StreamOptions, type ViewState, type WatchOptions };
+export { type AnyRooms, type CallOptions, type CommandError, type CommandOptions, type ConnectOptions, type ConnectedRooms, FleetClient as default, type FollowOptions, type HistoryEntry, type HubConnectionLike, type LiveError, type LiveStatus, type LiveStore, type OfferedRoom, type OlderOptions, type RoomCalls, type RoomClient, type RoomConnection, type RoomHistory, type RoomPresence, type RoomQueries, type RoomRef, type RoomView, type StatusState, type StreamOptions, type ViewState, type WatchOptions, type WatchedQuery };

@@ -26,6 +26,10 @@
 		if (onError) return guard(void 0, name, () => onError(error));
 		console.error(`ClusterActors: ${name} failed.`, error);
 	}
+	function checked(callback) {
+		if (typeof callback !== "function") throw new TypeError("The first argument must be a function.");
+		return callback;
+	}
 	function checkConnection(connection) {
 		if (typeof connection?.stream !== "function") throw new TypeError("The first argument must be a HubConnection of @microsoft/signalr.");
 	}
@@ -87,6 +91,62 @@
 		});
 	}
 	const isOtherHistory = (error) => isObject(error) && error.code === "other-history";
+	// src/inputs.ts
+	const maxDepth = 62;
+	function checkInputs(args) {
+		args.forEach((argument, index) => checkValue(argument, typeof argument === "object" ? "$" : `Argument ${index + 1}`, 0));
+	}
+	function checkValue(given, path, depth) {
+		const convertible = given;
+		const value = typeof convertible?.toJSON === "function" ? convertible.toJSON() : given;
+		if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${path} is ${value}. Pass a finite number, or null.`);
+		if (value === null && Number.isNaN(convertible?.valueOf?.())) throw new TypeError(`${path} is an invalid date. Pass a valid one, or null.`);
+		if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
+		if (value instanceof Number || value instanceof String || value instanceof Boolean) return checkValue(value.valueOf(), path, depth);
+		if (isEmptiedByJson(value)) throw new TypeError(`${path} is ${kindOf(value)}, which JSON turns into {}. ${adviceFor(value)}`);
+		if (depth === maxDepth) throw new TypeError(`It has over ${maxDepth} levels, or contains itself.`);
+		for (const [key, member] of Object.entries(value)) checkValue(member, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
+	}
+	function isEmptiedByJson(value) {
+		if (value instanceof Map || value instanceof Set) return true;
+		if (Array.isArray(value) || Object.keys(value).length > 0) return false;
+		return tagOf(value) !== "Object" || Symbol.iterator in value || Symbol.asyncIterator in value || hasHiddenMembers(value);
+	}
+	function hasHiddenMembers(value) {
+		for (let holder = value; Object.getPrototypeOf(holder); holder = Object.getPrototypeOf(holder)) {
+			const members = Object.values(Object.getOwnPropertyDescriptors(holder));
+			if (holder !== value && members.some((member) => member.get || typeof member.value !== "function")) return true;
+		}
+		return false;
+	}
+	const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
+	function kindOf(value) {
+		const name = tagOf(value) === "Object" ? value.constructor?.name || "Object" : tagOf(value);
+		return `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
+	}
+	function adviceFor(value) {
+		if ([
+			"Map",
+			"FormData",
+			"URLSearchParams",
+			"Headers"
+		].includes(tagOf(value))) return "Convert it with Object.fromEntries.";
+		if (Symbol.iterator in value) return "Convert it with Array.from.";
+		return tagOf(value) === "Promise" ? "Await it." : "Pass a plain object or a text with its data.";
+	}
+	function isLargerThan(maxBytes, args) {
+		try {
+			const json = JSON.stringify(args);
+			return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
+		} catch {
+			return false;
+		}
+	}
+	function snapshotOf(value) {
+		if (Array.isArray(value)) return value.map(snapshotOf);
+		if (value?.constructor !== Object) return value;
+		return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, snapshotOf(member)]));
+	}
 	// src/condition.ts
 	const live = { status: "live" };
 	const reconnecting = (error) => ({
@@ -357,6 +417,7 @@
 		type,
 		id
 	];
+	const queryStream = (room, name, input) => ["ClusterActors.Query", ...callArguments(room, name, input)];
 	const historyStream = ({ type, id }) => [
 		"ClusterActors.Follow",
 		type,
@@ -426,6 +487,7 @@
 	const searchTime = 3e4;
 	var Greeting = class {
 		hello;
+		userTag;
 		refusal;
 		#connection;
 		#connectionNumber = 0;
@@ -444,8 +506,9 @@
 			for (let isRefused = false; isCurrent();) {
 				try {
 					const hello = await this.#ask(isRefused && this.refusal?.code === "not-offered" && monitorOf(this.#connection).isManaged);
-					if (isCurrent()) [this.hello, this.refusal, this.#failures] = [
+					if (isCurrent()) [this.hello, this.userTag, this.refusal, this.#failures] = [
 						hello,
+						hello.userTag,
 						void 0,
 						0
 					];
@@ -768,14 +831,6 @@
 			hasProof
 		};
 	}
-	function isLargerThan(maxBytes, args) {
-		try {
-			const json = JSON.stringify(args);
-			return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
-		} catch {
-			return false;
-		}
-	}
 	async function isUnserializable(hasFailedAtOnce, error, args) {
 		if (await hasFailedAtOnce) return !isClosing(error);
 		try {
@@ -854,54 +909,6 @@
 			renewedAt = now;
 			fetch(renewalUrl(hubUrl()), request).catch(() => {});
 		};
-	}
-	// src/inputs.ts
-	const maxDepth = 62;
-	function checkInputs(args) {
-		args.forEach((argument, index) => checkValue(argument, typeof argument === "object" ? "$" : `Argument ${index + 1}`, 0));
-	}
-	function checkValue(given, path, depth) {
-		const convertible = given;
-		const value = typeof convertible?.toJSON === "function" ? convertible.toJSON() : given;
-		if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${path} is ${value}. Pass a finite number, or null.`);
-		if (value === null && Number.isNaN(convertible?.valueOf?.())) throw new TypeError(`${path} is an invalid date. Pass a valid one, or null.`);
-		if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return;
-		if (value instanceof Number || value instanceof String || value instanceof Boolean) return checkValue(value.valueOf(), path, depth);
-		if (isEmptiedByJson(value)) throw new TypeError(`${path} is ${kindOf(value)}, which JSON turns into {}. ${adviceFor(value)}`);
-		if (depth === maxDepth) throw new TypeError(`It has over ${maxDepth} levels, or contains itself.`);
-		for (const [key, member] of Object.entries(value)) checkValue(member, Array.isArray(value) ? `${path}[${key}]` : `${path}.${key}`, depth + 1);
-	}
-	function isEmptiedByJson(value) {
-		if (value instanceof Map || value instanceof Set) return true;
-		if (Array.isArray(value) || Object.keys(value).length > 0) return false;
-		return tagOf(value) !== "Object" || Symbol.iterator in value || Symbol.asyncIterator in value || hasHiddenMembers(value);
-	}
-	function hasHiddenMembers(value) {
-		for (let holder = value; Object.getPrototypeOf(holder); holder = Object.getPrototypeOf(holder)) {
-			const members = Object.values(Object.getOwnPropertyDescriptors(holder));
-			if (holder !== value && members.some((member) => member.get || typeof member.value !== "function")) return true;
-		}
-		return false;
-	}
-	const tagOf = (value) => Object.prototype.toString.call(value).slice(8, -1);
-	function kindOf(value) {
-		const name = tagOf(value) === "Object" ? value.constructor?.name || "Object" : tagOf(value);
-		return `${/^[AEIO]/.test(name) ? "an" : "a"} ${name}`;
-	}
-	function adviceFor(value) {
-		if ([
-			"Map",
-			"FormData",
-			"URLSearchParams",
-			"Headers"
-		].includes(tagOf(value))) return "Convert it with Object.fromEntries.";
-		if (Symbol.iterator in value) return "Convert it with Array.from.";
-		return tagOf(value) === "Promise" ? "Await it." : "Pass a plain object or a text with its data.";
-	}
-	function snapshotOf(value) {
-		if (Array.isArray(value)) return value.map(snapshotOf);
-		if (value?.constructor !== Object) return value;
-		return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, snapshotOf(member)]));
 	}
 	// src/command.ts
 	const defaultCommandTimeout = 12e4;
@@ -1055,6 +1062,7 @@
 		#phase = "waiting";
 		#subscription;
 		#timer;
+		#obstacle;
 		#failures = 0;
 		#mayAwaitAdmission = true;
 		constructor(connection, name, options, reader) {
@@ -1073,6 +1081,9 @@
 		get isDelaying() {
 			return this.#phase === "delaying";
 		}
+		get isTurnedAway() {
+			return this.condition === this.#obstacle;
+		}
 		reopen() {
 			this.#close("waiting");
 			this.resume();
@@ -1080,7 +1091,9 @@
 		resume() {
 			if (this.#phase === "paused" && this.#reader.isIdle?.()) this.#phase = "waiting";
 			if (this.#phase !== "waiting" || this.#connection.state !== "Connected" || this.#reader.isFull?.()) return;
-			if (this.#reader.isOfRoom && !loginsOf(this.#connection).hello) return this.#awaitHello();
+			const hello = this.#reader.isOfRoom ? loginsOf(this.#connection).hello : void 0;
+			if (this.#reader.isOfRoom && !hello) return this.#awaitHello();
+			if (hello && !this.#isAdmitted(hello)) return;
 			this.#phase = "open";
 			this.#timer = setTimeout(() => {
 				this.#failures = 0;
@@ -1091,6 +1104,7 @@
 			this.#subscribe();
 		}
 		connectionFailed(failure) {
+			if (this.#obstacle) this.#close("waiting");
 			this.#setCondition(reconnecting(failure.error));
 			if (this.#reader.connectionFailed) this.#reader.connectionFailed(failure);
 			else if (failure.isUntold(this.#onError)) this.#reader.fail(failure.error);
@@ -1111,6 +1125,18 @@
 			if (!refusal || refusal === this.condition.error) return;
 			this.#setCondition(refused(refusal));
 			queueMicrotask(() => this.#phase !== "stopped" && this.#reader.fail(refusal));
+		}
+		#isAdmitted(hello) {
+			const obstacle = this.#reader.admit?.(hello);
+			if (obstacle === this.#obstacle) return !obstacle;
+			this.#obstacle = obstacle;
+			clearTimeout(this.#timer);
+			if (!obstacle) return true;
+			this.#timer = setTimeout(() => {
+				this.#setCondition(obstacle);
+				this.#reader.fail(obstacle.error);
+			});
+			return false;
 		}
 		#subscribe() {
 			const subscription = this.#subscription = {};
@@ -1185,6 +1211,7 @@
 		#close(phase) {
 			if (this.#phase !== "stopped") this.#phase = phase;
 			clearTimeout(this.#timer);
+			this.#obstacle = void 0;
 			this.#subscription?.source?.dispose();
 			this.#subscription = void 0;
 		}
@@ -1425,7 +1452,6 @@
 		#held = [];
 		#arrivals = 0;
 		#lastCall = 0;
-		#lastReply;
 		constructor(apply) {
 			this.#apply = apply;
 		}
@@ -1437,11 +1463,11 @@
 			if (newest?.stream !== this.stream) return false;
 			return [...this.#calls].some((call) => call.reply && compare(newest, call) === "may have" && call.reply.version?.epoch !== newest.version?.epoch);
 		}
-		made(change) {
+		made(change, after) {
 			const call = {
 				number: ++this.#lastCall,
 				change,
-				after: this.#lastReply,
+				after,
 				isShown: false
 			};
 			if (change) {
@@ -1458,7 +1484,6 @@
 				version,
 				stream: this.stream
 			};
-			this.#lastReply = version;
 			for (const later of version?.isExact ? this.#calls : []) if (later.number > call.number) later.after = version;
 			this.#calls.add(call);
 			this.#settle();
@@ -1519,52 +1544,72 @@
 		error: void 0
 	});
 	var LiveView = class {
-		snapshot = noView;
+		store = {
+			get: () => this.#snapshot,
+			subscribe: (listener) => checked(listener) && this.#add(() => void listener(), {}, true)
+		};
 		owner;
 		#connection;
 		#room;
+		#source;
 		#name;
-		#state = new ViewState((change, view) => this.#applyChange(change, view));
+		#pending = new Map();
 		#watches = new Set();
 		#waits = new Set();
+		#state = this.#createState();
+		#snapshot = noView;
+		#series;
 		#stream;
 		#error;
 		#hold = {};
 		#hasPlainViews = false;
 		#isRefused = false;
 		#revision = 0;
-		constructor(connection, room) {
+		constructor(connection, room, source) {
 			this.#connection = connection;
 			this.#room = room;
-			this.#name = `${room.type}.watch`;
+			this.#source = source;
+			this.#name = source.name;
 		}
 		watch(onView, options) {
 			return this.#add(onView, options, false);
 		}
-		subscribe(listener) {
-			return this.#add(() => void listener(), {}, true);
-		}
-		async call(send, optimistic) {
+		made(open) {
 			const runs = new Map([...this.#watches].flatMap(({ run }) => run ? [[run, run.isCalling]] : []));
-			const call = this.#state.made(optimistic);
-			const replied = send(() => this.#state.sent(call));
-			if (optimistic) this.#show({ isUrgent: true });
-			let reply;
-			try {
-				reply = await replied;
-			} catch (error) {
-				this.#state.remove(call);
-				this.#show({ isUrgent: true });
-				throw error;
-			}
-			this.#state.answered(call, this.#hasPlainViews ? void 0 : reply.version);
-			await new Promise((resolve) => this.#beginWait({
-				call,
-				runs,
+			this.#pending.set(open, {
+				call: this.#state.made(this.#source.changeIn(open.optimistic), open.after),
+				runs
+			});
+		}
+		sent(open) {
+			const pending = this.#pending.get(open);
+			if (pending) this.#state.sent(pending.call);
+		}
+		showChange(open) {
+			if (this.#source.changeIn(open.optimistic)) this.#show({ isUrgent: true });
+		}
+		failed(open) {
+			const pending = this.#take(open);
+			if (pending) this.#state.remove(pending.call);
+			this.#show({ isUrgent: true });
+		}
+		answered(open, age) {
+			const pending = this.#take(open);
+			if (!pending) return;
+			this.#state.answered(pending.call, this.#hasPlainViews ? void 0 : open.reply.version);
+			open.waits.push(new Promise((resolve) => this.#beginWait({
+				...pending,
 				resolve,
 				timers: []
-			}));
-			return reply.value;
+			}, viewTimeout - age)));
+		}
+		#take(open) {
+			const pending = this.#pending.get(open);
+			this.#pending.delete(open);
+			return pending;
+		}
+		#createState() {
+			return new ViewState((change, view) => this.#applyChange(change, view));
 		}
 		#add(callback, options, isStore) {
 			const { onError } = options;
@@ -1578,6 +1623,7 @@
 			};
 			this.#watches.add(watch);
 			this.#stream ??= new Stream(this.#connection, this.#name, {}, this.#createReader());
+			this.#room.add(this);
 			this.#stream.resume();
 			const stopStatus = listenToStatus(this.#connection, this.#stream, options);
 			const error = this.#error;
@@ -1595,12 +1641,14 @@
 			let view;
 			return {
 				isOfRoom: true,
+				admit: this.#source.admit,
 				open: () => {
 					view = void 0;
 					this.#hasPlainViews = false;
 					this.#state.opened();
 					this.#restartHold();
-					return viewStream(this.#room);
+					if (this.#followSeries()) this.#show();
+					return this.#source.invocation;
 				},
 				receive: (item) => {
 					for (const watch of view === void 0 ? this.#watches : []) if (!watch.isStore) [watch.given, watch.revision] = [noView, 0];
@@ -1617,7 +1665,7 @@
 						this.#isRefused = true;
 						this.#state.clear();
 					}
-					for (const wait of this.#waits) if (wait.call.reply.stream < this.#state.stream) this.#endWait(wait);
+					for (const wait of this.#waits) if (wait.call.reply.stream < this.#state.stream || this.#stream?.isTurnedAway) this.#endWait(wait);
 					this.#setError(error);
 					this.#report(error);
 					if (this.#waits.size > 0) this.#stream?.reopen();
@@ -1629,17 +1677,28 @@
 				abandon: () => this.#stop()
 			};
 		}
+		#followSeries() {
+			const series = this.#source.series?.();
+			if (series === this.#series) return false;
+			this.#series = series;
+			this.#state.clear();
+			return true;
+		}
 		#stop() {
 			this.#stream?.stop();
 			this.#stream = void 0;
+			this.#source.release?.();
 			for (const wait of this.#waits) this.#endWait(wait);
 			if (this.#watches.size > 0) return clearTimeout(this.#hold.timer);
 			this.#error = void 0;
 			this.#isRefused = false;
-			this.#state.clear();
+			this.#room.remove(this);
+			this.#pending.clear();
+			this.#state = this.#createState();
 			this.#show();
 		}
 		#setError(error) {
+			this.#followSeries();
 			if (error?.message !== this.#error?.message) this.#error = error;
 			this.#show({ isUrgent: true });
 		}
@@ -1658,11 +1717,15 @@
 		}
 		#show({ isUrgent = false } = {}) {
 			const { shown: view, heldBehind } = this.#state;
-			if (view !== this.snapshot.view || this.#error !== this.snapshot.error) {
-				this.snapshot = view === void 0 && !this.#error ? noView : Object.freeze({
+			if (view !== this.#snapshot.view || this.#error !== this.#snapshot.error || this.#error && this.#series !== this.#snapshot.series) {
+				const marks = {
+					...this.#isRefused && { isRefused: true },
+					...this.#series !== void 0 && { series: this.#series }
+				};
+				this.#snapshot = view === void 0 && !this.#error ? noView : Object.freeze({
 					view,
 					error: this.#error,
-					...this.#isRefused && { isRefused: true }
+					...marks
 				});
 				this.#revision++;
 			}
@@ -1688,7 +1751,7 @@
 		#draw(watch) {
 			const { callback } = watch;
 			while (!watch.run && watch.revision < this.#revision && this.#watches.has(watch)) {
-				const { snapshot } = this;
+				const snapshot = this.#snapshot;
 				const isNews = watch.isStore ? snapshot !== watch.given : snapshot.view !== void 0 && snapshot.view !== watch.given.view;
 				[watch.given, watch.revision] = [snapshot, this.#revision];
 				if (!isNews) break;
@@ -1703,11 +1766,11 @@
 			}
 			this.#endWaits();
 		}
-		#beginWait(wait) {
+		#beginWait(wait, timeout) {
 			const { call, runs } = wait;
 			const version = call.reply?.version;
 			this.#waits.add(wait);
-			if (!this.#stream || !version && !call.change) this.#endWait(wait);
+			if (!this.#stream || this.#stream.isTurnedAway || !version && !call.change) this.#endWait(wait);
 			else if (version && this.#stream.isDelaying) this.#stream.reopen();
 			this.#show();
 			if (!version) wait.resolve();
@@ -1720,7 +1783,7 @@
 				for (const run of runs.keys()) runs.set(run, true);
 				this.#endWaits();
 			};
-			wait.timers.push(setTimeout(expire, viewTimeout));
+			wait.timers.push(setTimeout(expire, timeout));
 			if (runs.size > 0) wait.timers.push(setTimeout(skipRuns, callbackTimeout));
 		}
 		#endWaits() {
@@ -1807,36 +1870,173 @@
 		stream.resume();
 		return () => stream.stop();
 	}
+	// src/weak-cache.ts
+	function createWeakCache() {
+		const objects = new Map();
+		const registry = globalThis.FinalizationRegistry && new FinalizationRegistry((key) => objects.get(key)?.deref() || objects.delete(key));
+		return (key, create) => {
+			const known = objects.get(key)?.deref();
+			if (known) return known;
+			const created = create();
+			objects.set(key, registry ? new WeakRef(created) : { deref: () => created });
+			registry?.register(created, key);
+			return created;
+		};
+	}
+	// src/query.ts
+	const admittedOf = perConnection(() => new Set());
+	function createQueries(connection, address, views, roomName) {
+		const cached = createWeakCache();
+		return (name, given = {}) => {
+			if (typeof name !== "string") throw invalidArgument(new TypeError("The first argument must be the name of a query."));
+			const input = normalized(`${address.type}.${name}`, given);
+			return cached(JSON.stringify([name, input]), () => {
+				const series = () => JSON.stringify([
+					roomName,
+					name,
+					loginsOf(connection).greeting?.userTag
+				]);
+				const view = new LiveView(connection, views, {
+					...createSource(connection, address, name, input),
+					series
+				});
+				return view.owner = {
+					input,
+					watch: (onResult, options = {}) => view.watch(checked(onResult), options),
+					view: view.store,
+					series: {
+						get: series,
+						subscribe: (listener) => monitorOf(connection).listen(() => listener())
+					}
+				};
+			});
+		};
+	}
+	function normalized(subject, input) {
+		const sorted = (_, value) => typeof value !== "object" || value === null || Array.isArray(value) ? Object.freeze(value) : Object.freeze(Object.fromEntries(Object.entries(value).sort(([one], [other]) => one < other ? -1 : 1)));
+		try {
+			checkInputs([input]);
+			return JSON.parse(JSON.stringify(input), sorted);
+		} catch (error) {
+			throw unserializable(subject, false, error);
+		}
+	}
+	function createSource(connection, address, name, input) {
+		const admitted = admittedOf(connection);
+		let place = {};
+		let tooLarge, tooMany;
+		return {
+			name: `${address.type}.${name}`,
+			invocation: queryStream(address, name, input),
+			changeIn({ ofQueries }) {
+				const change = ofQueries.get(name);
+				return change && ((result) => change(result, input));
+			},
+			admit({ maxCallBytes, maxQueries }) {
+				if (admitted.has(place)) return void 0;
+				if (maxCallBytes !== null && isLargerThan(maxCallBytes, callArguments(address, name, input))) return tooLarge ??= refused(withCode(new Error("This is too large to send."), "too-large"));
+				if (admitted.size >= maxQueries) return tooMany ??= reconnecting(withCode(new Error(`This page watches ${maxQueries} queries, which is the limit.`), "overloaded"));
+				admitted.add(place);
+			},
+			release() {
+				const left = place;
+				place = {};
+				queueMicrotask(() => admitted.delete(left) && monitorOf(connection).changed());
+			}
+		};
+	}
+	// src/room-views.ts
+	var RoomViews = class {
+		owner;
+		#watched = new Set();
+		#calls = new Set();
+		#lastReply;
+		add(view) {
+			if (this.#watched.has(view)) return;
+			this.#watched.add(view);
+			for (const call of this.#calls) {
+				view.made(call);
+				if (call.isSent) view.sent(call);
+				if (call.reply) view.answered(call, performance.now() - call.reply.at);
+			}
+		}
+		remove(view) {
+			this.#watched.delete(view);
+		}
+		async call(send, optimistic) {
+			const call = {
+				optimistic,
+				after: this.#lastReply,
+				isSent: false,
+				waits: []
+			};
+			this.#calls.add(call);
+			this.#tell((view) => view.made(call));
+			const replied = send(() => {
+				call.isSent = true;
+				this.#tell((view) => view.sent(call));
+			});
+			this.#tell((view) => view.showChange(call));
+			let reply;
+			try {
+				reply = await replied;
+			} catch (error) {
+				this.#calls.delete(call);
+				this.#tell((view) => view.failed(call));
+				throw error;
+			}
+			this.#lastReply = reply.version;
+			call.reply = {
+				version: reply.version,
+				at: performance.now()
+			};
+			this.#tell((view) => view.answered(call, 0));
+			for (const wait of call.waits) await wait;
+			this.#calls.delete(call);
+			return reply.value;
+		}
+		#tell(action) {
+			[...this.#watched].forEach(action);
+		}
+	};
 	// src/room.ts
-	function checked(callback) {
-		if (typeof callback !== "function") throw new TypeError("The first argument must be a function.");
-		return callback;
+	function optimisticIn(options) {
+		const { optimistic, optimisticQueries = {} } = options ?? {};
+		const isChange = (change) => change === void 0 || typeof change === "function";
+		if (!isChange(optimistic)) throw invalidArgument(new TypeError("\"optimistic\" must be a function."));
+		if (typeof optimisticQueries !== "object" || optimisticQueries === null || !Object.values(optimisticQueries).every(isChange)) throw invalidArgument(new TypeError("\"optimisticQueries\" must be an object with a function for each name of a query."));
+		return {
+			ofView: optimistic,
+			ofQueries: new Map(Object.entries(optimisticQueries))
+		};
 	}
 	function createRoom(connection, address) {
-		const view = new LiveView(connection, address);
+		const views = new RoomViews();
+		const view = new LiveView(connection, views, {
+			name: `${address.type}.watch`,
+			invocation: viewStream(address),
+			changeIn: ({ ofView }) => ofView
+		});
 		const lane = new Lane();
 		const room = {
 			watch: (onView, options = {}) => view.watch(checked(onView), options),
-			view: {
-				get: () => view.snapshot,
-				subscribe: (listener) => view.subscribe(checked(listener))
-			},
+			view: view.store,
+			query: createQueries(connection, address, views, lane.name),
 			follow: (onEntry, options) => followRoom(connection, address, checked(onEntry), options),
 			older: (options) => older(connection, address, options),
 			presence: (onUsers, options) => presence(connection, address, checked(onUsers), options),
 			async call(name, input = {}, options) {
-				const optimistic = options?.optimistic;
 				if (typeof name !== "string") throw invalidArgument(new TypeError("The first argument must be the name of a call."));
-				if (optimistic !== void 0 && typeof optimistic !== "function") throw invalidArgument(new TypeError("\"optimistic\" must be a function."));
+				const optimistic = optimisticIn(options);
 				const prepared = prepareCommand(connection, `${address.type}.${name}`, callArguments(address, name, input), options);
 				try {
-					return await view.call((onSend) => queueOf(connection).run(prepared, lane, onSend).then(readCallReply), optimistic);
+					return await views.call((onSend) => queueOf(connection).run(prepared, lane, onSend).then(readCallReply), optimistic);
 				} catch (error) {
 					throw error === prepared.signal?.reason ? error : withCode(error, "refused");
 				}
 			}
 		};
-		view.owner = lane.owner = room;
+		views.owner = lane.owner = room;
 		return room;
 	}
 	// src/start.ts
@@ -1928,21 +2128,14 @@
 		return clientOf(connection);
 	}
 	function createRoomCache(connection) {
-		const rooms = new Map();
-		const registry = globalThis.FinalizationRegistry && new FinalizationRegistry((key) => rooms.get(key)?.deref() || rooms.delete(key));
+		const cached = createWeakCache();
 		return (type, id = null) => {
 			if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
 			if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
-			const key = JSON.stringify([type, id]);
-			const known = rooms.get(key)?.deref();
-			if (known) return known;
-			const room = createRoom(connection, {
+			return cached(JSON.stringify([type, id]), () => createRoom(connection, {
 				type,
 				id
-			});
-			rooms.set(key, registry ? new WeakRef(room) : { deref: () => room });
-			registry?.register(room, key);
-			return room;
+			}));
 		};
 	}
 	// src/watch.ts

@@ -1,5 +1,5 @@
 // Generated from src/ClusterActors.Client/typescript of ClusterActors (Apache-2.0). Do not edit.
-import { HistoryEntry, LiveError, LiveStore, RoomHistory, RoomPresence, RoomView, StatusState, ViewState } from "./clusteractors.mjs";
+import { HistoryEntry, LiveError, LiveStore, RoomHistory, RoomPresence, RoomView, StatusState, ViewState, WatchedQuery } from "./clusteractors.mjs";
 interface HistoryState<TEntry> {
   /** The entries, oldest first, with their edits applied. It is empty while the room refuses the user. */
   entries: readonly HistoryEntry<TEntry>[];
@@ -10,6 +10,18 @@ interface HistoryState<TEntry> {
   /** Why no new entries arrive. A lost connection is no error. */
   error: LiveError | undefined;
 }
+export interface QueryState<TResult> extends ViewState<TResult> {
+  /** Whether `view` is the result for an earlier input. */
+  isPrevious: boolean;
+}
+/**
+ * Returns the newest result of a query as `view`, with the rules of a room's view. After a change of the input, `view` is undefined
+ * until the new result arrives. With `keepPrevious`, it is the last result of the same query name and room meanwhile.
+ * An error and a change of the user end that.
+ */
+export declare function useView<TResult>(query: WatchedQuery<TResult>, options?: {
+  keepPrevious?: boolean;
+}): QueryState<TResult>;
 /**
  * Returns the newest view of a room, with the page's optimistic changes. `view` is undefined until the first one has arrived.
  * It is undefined again while the room refuses the user, and `error` is then the refusal. Any other failure leaves the last view.

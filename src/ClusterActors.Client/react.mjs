@@ -1,5 +1,5 @@
 // Generated from src/ClusterActors.Client/typescript of ClusterActors (Apache-2.0). Do not edit.
-import { useMemo, useSyncExternalStore } from "react";
+import { useEffect, useMemo, useRef, useSyncExternalStore } from "react";
 // src/painter.ts
 const minPause = 10, maxPause = 250;
 var Painter = class {
@@ -203,6 +203,10 @@ const noView = Object.freeze({
 	view: void 0,
 	error: void 0
 });
+const noSeries = {
+	get: () => void 0,
+	subscribe: () => () => {}
+};
 const connecting = Object.freeze({
 	status: "reconnecting",
 	error: void 0,
@@ -212,12 +216,33 @@ const useStore = ({ subscribe, get }, initial) => useSyncExternalStore(subscribe
 function mergeViews(next, shown) {
 	if (next.view !== void 0 || next.isRefused) return next;
 	return next.error ? Object.freeze({
-		view: shown.view,
-		error: next.error
+		...next,
+		view: next.series === shown.series ? shown.view : void 0
 	}) : shown;
 }
-function useView(room) {
-	return useStore(useMemo(() => rememberLast(room.view, noView, mergeViews), [room.view]), noView);
+function useView(source, { keepPrevious = false } = {}) {
+	const store = useMemo(() => rememberLast(source.view, noView, mergeViews), [source.view]);
+	const series = useStore(source.series ?? noSeries, void 0);
+	const newest = useStore(store, noView);
+	const hasAnswer = newest !== noView && newest.series === series;
+	const answered = useRef(void 0);
+	useEffect(() => {
+		if (hasAnswer) answered.current = store;
+	}, [hasAnswer, store]);
+	const previous = keepPrevious && !hasAnswer ? answered.current?.get() : void 0;
+	const isPrevious = previous?.view !== void 0 && previous.series === series;
+	const view = isPrevious ? previous.view : hasAnswer ? newest.view : void 0;
+	const error = hasAnswer ? newest.error : void 0;
+	const ofQuery = useMemo(() => Object.freeze({
+		view,
+		error,
+		isPrevious
+	}), [
+		view,
+		error,
+		isPrevious
+	]);
+	return source.series ? ofQuery : newest;
 }
 function useHistory(room, options = {}) {
 	const { last = 50 } = options;

@@ -43,6 +43,7 @@ public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
     [InlineData("live.specs.js", "Reconnect delays are random")]
     [InlineData("room-client.specs.js", "A call resolves when")]
     [InlineData("room-histories.specs.js", "Calls to one room are in flight together")]
+    [InlineData("room-query.specs.js", "Equal inputs give one query")]
     [InlineData("room-state.specs.js", "In each order")]
     public async Task The_scripts_pass_their_specs_in_Node(string specs, string oneOfThem)
     {

@@ -2,25 +2,15 @@
 // usage: node room-client.specs.js SIGNALR_JS LIVE_JS
 const assert = require("node:assert/strict");
 const { test } = require("node:test");
-const { clock, createServer, snapshot, until } = require("./scripted-hub.js");
+const { clock, createServer, holdLongTimers, idle, item, refusal, snapshot, track, until } = require("./scripted-hub.js");
 
 const { command, connectRooms, roomsOf, startWithRetry } = ClusterActors;
 
-const refusal = (message, code = "refused") => ({ kind: "refused", code, message, mayHaveHappened: false });
 const unavailable = { kind: "unavailable", code: "unavailable", message: "The server is not available.", mayHaveHappened: false };
 const failed = { kind: "failed", code: "failed", message: "An error has occurred on the server.", mayHaveHappened: false };
 const unknownMethod = name => `Failed to invoke '${name}' due to an error on the server. HubException: Method does not exist.`;
 
-const item = (version, view, epoch = 1) => ({ epoch, version, patch: view === undefined ? [] : snapshot(view) });
 const add = card => ({ optimistic: view => [...view, card] });
-const idle = () => new Promise(setImmediate);
-
-/** Returns an object whose member "outcome" is set when a promise has ended. */
-function track(promise) {
-  const tracked = {};
-  promise.then(value => { tracked.outcome = { value }; }, error => { tracked.outcome = { code: error.code }; });
-  return tracked;
-}
 
 /** Returns a page that watches an empty board. */
 async function begin(context, callback) {
@@ -55,27 +45,6 @@ function useWindow(context) {
   Object.assign(globalThis, members);
   context.after(() => Object.keys(members).forEach(name => delete globalThis[name]));
   return type => !events.dispatchEvent(new Event(type, { cancelable: true }));
-}
-
-// Timers of a second or more wait for the returned function.
-function holdLongTimers(context) {
-  const [held, start] = [new Map(), setTimeout];
-  context.mock.method(globalThis, "setTimeout", (callback, time) => {
-    const timer = start(time >= 1000 ? () => {} : callback, time);
-    if (time >= 1000) held.set(timer.unref(), { callback, time });
-    return timer;
-  });
-  const clear = clearTimeout;
-  context.mock.method(globalThis, "clearTimeout", timer => {
-    held.delete(timer);
-    clear(timer);
-  });
-  return time => {
-    for (const [timer, { callback }] of [...held].filter(([, each]) => each.time === time)) {
-      held.delete(timer);
-      callback();
-    }
-  };
 }
 
 test("A call resolves when the view has its version, also if the view has not changed", async context => {

@@ -37,7 +37,8 @@ function createPlayer(context, server) {
     cancel: step => calls[step.cancel].controller.abort(),
     read(step) {
       const options = { onError: error => seen.errors.push(error.code), onTrimmed: first => seen.entries.push(`trimmed to ${first}`) };
-      context.after(board[step.read](value => void seen[step.read === "watch" ? "views" : "entries"].push(value), options));
+      const [source, method] = step.read === "query" ? [board.query("Find", { text: "a" }), "watch"] : [board, step.read];
+      context.after(source[method](value => void seen[method === "watch" ? "views" : "entries"].push(value), options));
     },
     async sent(step) {
       const { target, args: [, id, name, , key] } = attempts[step.sent] = await server.call(sentCount++);
@@ -52,7 +53,8 @@ function createPlayer(context, server) {
     reply: step => step.error ? attempts[step.reply].fail(step.error) : attempts[step.reply].reply(step.with),
     async opened(step) {
       stream = await server.accept();
-      assert.deepEqual([stream.target, ...stream.args], [`ClusterActors.${step.opened}`, "board", "a", ..."after" in step ? [step.after] : []]);
+      const further = step.opened === "Query" ? ["Find", { text: "a" }] : "after" in step ? [step.after] : [];
+      assert.deepEqual([stream.target, ...stream.args], [`ClusterActors.${step.opened}`, "board", "a", ...further]);
     },
     item: step => stream.send(step.item),
     complete: () => stream.end(),
@@ -73,8 +75,15 @@ function createPlayer(context, server) {
   };
 }
 
+// What holds for the view holds for a query.
+const histories = require("./room-histories.json").flatMap(history => {
+  const text = JSON.stringify(history);
+  const ofQuery = text.replaceAll('"read":"watch"', '"read":"query"').replaceAll('"opened":"Watch"', '"opened":"Query"');
+  return ofQuery === text ? [history] : [history, { ...JSON.parse(ofQuery), name: `${history.name}, for a query` }];
+});
+
 // A call that waits in vain for its view ends after 10 seconds.
-for (const { name, hello, steps } of require("./room-histories.json")) {
+for (const { name, hello, steps } of histories) {
   test(name, { timeout: 9000 }, async context => {
     const server = createServer(context);
     Object.assign(server.hello, hello);

@@ -54,7 +54,7 @@ class World {
     const id = this.calls.length + 1;
     const kind = this.pick(["optimistic", "optimistic", "optimistic", "plain", "invisible"]);
     const call = { id, kind, phase: "waiting", isRefused: this.random() < 0.15 };
-    call.state = this.state.made(kind === "optimistic" ? view => [...view, id] : undefined);
+    call.state = this.state.made(kind === "optimistic" ? view => [...view, id] : undefined, this.lastReply);
     this.calls.push(call);
     this.order.calls.add(call);
   }
@@ -82,7 +82,7 @@ class World {
     this.order.calls.delete(call);
     call.phase = isRefusal ? "refused" : "answered";
     if (isRefusal) this.state.remove(call.state);
-    else this.state.answered(call.state, version);
+    else this.state.answered(call.state, this.lastReply = version);
     return isRefusal ? "failure" : "reply";
   }
 
@@ -192,8 +192,8 @@ test("In each order of reply, view, failure and reconnect, a call is shown once 
 
 test("Views go on while a page always has an optimistic call without a reply", () => {
   const state = new ViewState((change, view) => change(view));
-  const send = id => {
-    const call = state.made(view => [...view, id]);
+  const send = (id, after) => {
+    const call = state.made(view => [...view, id], after);
     state.sent(call);
     return call;
   };
@@ -203,7 +203,7 @@ test("Views go on while a page always has an optimistic call without a reply", (
 
   state.received([1, "other"], { epoch: 1, count: 2 });
   state.answered(first, { epoch: 1, count: 1, isExact: true });
-  send(3);
+  send(3, first.reply.version);
   state.received([1, "other", 2, 3], { epoch: 1, count: 4 });
   assert.deepEqual(state.shown, [1, 2, 3]);
   state.answered(second, { epoch: 1, count: 3, isExact: true });

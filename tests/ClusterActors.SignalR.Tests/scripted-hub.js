@@ -26,6 +26,38 @@ async function until(condition) {
   while (!condition()) await new Promise(resolve => realTimeout(resolve, 1));
 }
 
+const refusal = (message, code = "refused") => ({ kind: "refused", code, message, mayHaveHappened: false });
+const item = (version, view, epoch = 1) => ({ epoch, version, patch: view === undefined ? [] : snapshot(view) });
+const idle = () => new Promise(setImmediate);
+
+/** Returns an object whose member "outcome" is set when a promise has ended. */
+function track(promise) {
+  const tracked = {};
+  promise.then(value => { tracked.outcome = { value }; }, error => { tracked.outcome = { code: error.code }; });
+  return tracked;
+}
+
+// Timers of a second or more wait for the returned function.
+function holdLongTimers(context) {
+  const [held, start] = [new Map(), setTimeout];
+  context.mock.method(globalThis, "setTimeout", (callback, time) => {
+    const timer = start(time >= 1000 ? () => {} : callback, time);
+    if (time >= 1000) held.set(timer.unref(), { callback, time });
+    return timer;
+  });
+  const clear = clearTimeout;
+  context.mock.method(globalThis, "clearTimeout", timer => {
+    held.delete(timer);
+    clear(timer);
+  });
+  return time => {
+    for (const [timer, { callback }] of [...held].filter(([, each]) => each.time === time)) {
+      held.delete(timer);
+      callback();
+    }
+  };
+}
+
 /** Returns a connection whose server the test plays. Its first attempts to start fail with `refusals`. Each connection has another user. */
 function createServer(context, ...refusals) {
   const sent = [];
@@ -45,7 +77,7 @@ function createServer(context, ...refusals) {
   const nameUser = ({ target, invocationId }) => receive(users.hasNoTags
     ? { type: completion, invocationId, error: `Failed to invoke '${target}' due to an error on the server.` }
     : { type: streamItem, invocationId, item: `tag${++users.count}` });
-  const hello = { maxCalls: 64, maxCallBytes: null };
+  const hello = { maxCalls: 64, maxCallBytes: null, maxQueries: 100 };
   const greetings = { count: 0, error: undefined };
   const greet = ({ invocationId }) => {
     greetings.count++;
@@ -59,6 +91,7 @@ function createServer(context, ...refusals) {
   let accepted = 0;
   return {
     connection,
+    sent,
     streams,
     refusals,
     users,
@@ -93,4 +126,4 @@ function createServer(context, ...refusals) {
   };
 }
 
-module.exports = { clock, createServer, snapshot, until };
+module.exports = { clock, createServer, holdLongTimers, idle, item, refusal, snapshot, track, until };

@@ -1,7 +1,7 @@
 // The hooks of the npm package in React's strict mode, with rooms that the test controls. KanbanSpecs runs this file.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connectRooms } from "clusteractors";
+import { connectRooms, roomsOf } from "clusteractors";
 import { useHistory, usePresence, useStatus, useView } from "clusteractors/react";
 import { JSDOM } from "jsdom";
 import { act, Activity, createElement, StrictMode } from "react";
@@ -266,4 +266,132 @@ test("hydration matches the server's page, although data has arrived before it",
   await act(async () => hydrateRoot(container, createElement(Component), { onRecoverableError: error => errors.push(error.message) }));
 
   assert.deepEqual([container.textContent, errors], ["plan ann live", []]);
+});
+
+/** Mounts a search with the real client, on a connection whose server the test plays. `shown` has each state that was rendered. */
+async function mountSearch(options = { keepPrevious: true }) {
+  const [streams, shown, listeners] = [[], [], { lost: [], back: [] }];
+  const connection = {
+    state: "Connected",
+    user: "ann",
+    invoke: async () => ({ userTag: connection.user, maxCalls: 64, maxCallBytes: null, maxQueries: 100 }),
+    onreconnecting: listener => listeners.lost.push(listener),
+    onreconnected: listener => listeners.back.push(listener),
+    stream: (...args) => ({
+      subscribe(subscriber) {
+        const stream = { text: args.at(-1).text, isOpen: true, ...subscriber };
+        streams.push(stream);
+        return { dispose: () => stream.isOpen = false };
+      },
+    }),
+  };
+  const step = action => act(async () => {
+    action();
+    await new Promise(setImmediate);
+  });
+  const rooms = roomsOf(connection);
+  const page = await mount(({ text, name = "Find", id = "a" }) => {
+    const { view, error, isPrevious } = useView(rooms.get("board", id).query(name, { text }), options);
+    const state = `${view}${isPrevious ? " previous" : ""}${error ? ` ${error.code}` : ""}`;
+    if (state !== shown.at(-1)) shown.push(state);
+  }, { text: "a" });
+  const search = {
+    page,
+    streams,
+    shown,
+    send: item => streams.at(-1).next(item),
+    give: value => step(() => search.send({ epoch: 1, version: 0, patch: [{ op: "replace", path: "", value }] })),
+    fail: (kind, code) => step(() => search.send({ error: { kind, code, message: code } })),
+    async reconnectAs(user) {
+      await step(() => {
+        for (const stream of streams) stream.error(new Error("Lost."));
+        Object.assign(connection, { state: "Reconnecting", user });
+        listeners.lost.forEach(listener => listener());
+      });
+      await step(() => {
+        connection.state = "Connected";
+        listeners.back.forEach(listener => listener());
+      });
+    },
+  };
+  await search.give("A");
+  return search;
+}
+
+test("each input of a search opens one stream, and has no result until its own arrives", async () => {
+  const { page, streams, shown, give } = await mountSearch({});
+
+  for (const text of ["a", "ab", "abc"]) await page.render({ text });
+  await give("ABC");
+
+  assert.deepEqual(streams.map(({ text, isOpen }) => `${text} ${isOpen}`), ["a false", "ab false", "abc true"]);
+  assert.deepEqual(shown, ["undefined", "A", "undefined", "ABC"]);
+  await page.unmount();
+});
+
+test("keepPrevious shows the last result through several inputs, but not for another query or room", async () => {
+  const { page, shown, give } = await mountSearch();
+
+  for (const text of ["ab", "abc"]) await page.render({ text });
+  await give("ABC");
+  await page.render({ text: "abc", name: "Count" });
+  await give("3");
+  await page.render({ text: "abc", name: "Count", id: "b" });
+
+  assert.deepEqual(shown, ["undefined", "A", "A previous", "ABC", "undefined", "3", "undefined"]);
+  await page.unmount();
+});
+
+test("a previous result ends with an error, and does not return with the next input", async () => {
+  for (const [kind, code] of [["refused", "banned"], ["unavailable", "overloaded"]]) {
+    const { page, shown, fail } = await mountSearch();
+    await page.render({ text: "ab" });
+
+    await fail(kind, code);
+    await page.render({ text: "abc" });
+
+    assert.deepEqual(shown, ["undefined", "A", "A previous", `undefined ${code}`, "undefined"]);
+    await page.unmount();
+  }
+});
+
+test("a result ends with a refusal that arrives together with the next input", async () => {
+  const { page, shown, send } = await mountSearch();
+
+  await act(async () => {
+    send({ error: { kind: "refused", code: "banned", message: "No." } });
+    await page.render({ text: "ab" });
+  });
+
+  assert.equal(shown.at(-1), "undefined");
+  await page.unmount();
+});
+
+test("a result outlasts a reconnect of its user, and no result outlasts a change of the user", async () => {
+  for (const [text, before] of [["a", "A"], ["ab", "A previous"]]) {
+    const { page, shown, give, reconnectAs } = await mountSearch();
+    await page.render({ text });
+    await reconnectAs("ann");
+    assert.equal(shown.at(-1), before);
+
+    await reconnectAs("bo");
+    await page.render({ text: "abc" });
+    await give("B");
+
+    assert.deepEqual(shown.slice(shown.indexOf(before)), [before, "undefined", "B"]);
+    await page.unmount();
+  }
+});
+
+test("a hidden search keeps its result only for the same user", async () => {
+  const { page, shown, reconnectAs } = await mountSearch();
+  await page.hideAndShow();
+  assert.equal(shown.at(-1), "A");
+
+  await page.render({ text: "a" }, "hidden");
+  await reconnectAs("bo");
+  await page.render({ text: "a" });
+
+  assert.equal(shown.at(-1), "undefined");
+  await page.unmount();
 });

@@ -21,14 +21,18 @@ const connection = new HubConnectionBuilder().withUrl(`${url}/rooms?user=ann`).c
 const rooms = roomsOf<Rooms>(connection);
 const account = rooms.get("account", id);
 const notes = new Map<number, string | null>();
-let balance = -1;
+let balance = -1, interest = -1;
 account.watch(view => { balance = view.balance; });
+account.query("Interest", { percent: 200 }).watch(result => { interest = result; });
 account.follow((line, number) => notes.set(number, line.note), { last: 20, onErased: number => notes.delete(number) });
 await rejects(account.call("Balance", {}, { timeout: 1 }), /^unavailable false The server is not available\./);
 await startWithRetry(connection);
 
-const reply: number = await account.call("Deposit", { amount: 5, note: "first" }, { optimistic: view => ({ ...view, balance: view.balance + 5 }) });
-if (balance !== reply) throw new Error(`The view has ${balance} after the reply ${reply}.`);
+const reply: number = await account.call("Deposit", { amount: 5, note: "first" }, {
+  optimistic: view => ({ ...view, balance: view.balance + 5 }),
+  optimisticQueries: { Interest: (result, { percent }) => result + 5 * percent / 100 },
+});
+if (balance !== reply || interest !== 10) throw new Error(`The page has ${balance} and ${interest} after the reply ${reply}.`);
 await until(() => notes.get(1) === "first");
 await new Promise(resolve => account.watch(() => { }, { onStatus: status => status === "live" && resolve(status) }));
 await account.call("Strike", { number: 1 });
@@ -62,6 +66,16 @@ await rejects(new Promise((_, onError) => rooms.get("lobby", "back").watch(() =>
 await rejects(new Promise((_, onError) => rooms.get("cart").watch(() => { }, { onError })), /^not-offered/);
 // @ts-expect-error: the view has no such member
 account.watch(view => view.price);
+// @ts-expect-error: the query is offered only as a call
+await rejects(new Promise((_, onError) => account.query("Balance").watch(() => { }, { onError })), /^not-offered/);
+// @ts-expect-error: the query's input is missing
+await rejects(new Promise((_, onError) => account.query("Interest").watch(() => { }, { onError })), /^invalid-argument .*'percent'/);
+// @ts-expect-error: the result has no such member
+account.query("Interest", { percent: 1 }).watch(result => result.price);
+// @ts-expect-error: the function must return a result
+await account.call("Interest", { percent: 1 }, { optimisticQueries: { Interest: () => "none" } });
+// @ts-expect-error: the room has no queries
+await rooms.get("cart").call("Put", { name: "tea" }, { optimisticQueries: { Interest: () => 1 } });
 // @ts-expect-error: the history is not offered
 await rejects(new Promise((_, onError) => rooms.get("lobby", "main").follow(() => { }, { onError })), /^not-offered/);
 // @ts-expect-error: the option has another name

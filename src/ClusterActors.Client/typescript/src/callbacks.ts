@@ -22,6 +22,11 @@ export function report(onError: OnError, name: string, error: unknown): Promise<
   return undefined;
 }
 
+export function checked<T>(callback: T): T {
+  if (typeof callback !== "function") throw new TypeError("The first argument must be a function.");
+  return callback;
+}
+
 export function checkConnection(connection: HubConnectionLike): void {
   if (typeof connection?.stream !== "function") throw new TypeError("The first argument must be a HubConnection of @microsoft/signalr.");
 }

@@ -1,5 +1,6 @@
 import { CallOrder, type CallPhase } from "./call-order.ts";
 import { abortError, commandError, describe, errorOf, outcomeUnknown, unserializable } from "./errors.ts";
+import { isLargerThan } from "./inputs.ts";
 import { type Login, type Logins, loginsOf } from "./logins.ts";
 import { type Monitor, monitorOf } from "./monitor.ts";
 import { perConnection } from "./per-connection.ts";
@@ -287,17 +288,6 @@ function failureOfCall(error: HubError | undefined): Failure {
   const hasProof = error?.mayHaveHappened === false;
   if (error?.kind === "refused") return { kind: "refusal", hasProof, reason: error.message, code: error.code };
   return { kind: !error || error.kind === "unavailable" ? "no outcome" : "fault", hasProof };
-}
-
-/** SignalR closes a connection at a message that is too large. A character has at most three bytes. */
-function isLargerThan(maxBytes: number, args: readonly unknown[]): boolean {
-  try {
-    const json = JSON.stringify(args);
-    return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
-  } catch {
-    // The attempt reports that.
-    return false;
-  }
 }
 
 /** SignalR serializes a call before invoke() returns, so its promise has failed by then. With a stateful reconnect, it does that later. */

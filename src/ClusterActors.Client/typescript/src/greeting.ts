@@ -13,6 +13,9 @@ export class Greeting {
   /** The reply on the current connection. */
   hello: Hello | undefined;
 
+  /** The user of the last connection that has replied. */
+  userTag: string | undefined;
+
   /** Why the hub has refused each hello since the last reply. */
   refusal: LiveError | undefined;
 
@@ -38,7 +41,7 @@ export class Greeting {
     for (let isRefused = false; isCurrent();) {
       try {
         const hello = await this.#ask(isRefused && this.refusal?.code === "not-offered" && monitorOf(this.#connection).isManaged);
-        if (isCurrent()) [this.hello, this.refusal, this.#failures] = [hello, undefined, 0];
+        if (isCurrent()) [this.hello, this.userTag, this.refusal, this.#failures] = [hello, hello.userTag, undefined, 0];
         return onAnswer(hello.userTag);
       } catch (error) {
         if (isCurrent() && this.#noteRefusal(error) && !isRefused) {

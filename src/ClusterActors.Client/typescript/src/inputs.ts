@@ -49,6 +49,17 @@ function adviceFor(value: object): string {
   return tagOf(value) === "Promise" ? "Await it." : "Pass a plain object or a text with its data.";
 }
 
+/** SignalR closes a connection at a message that is too large. A character has at most three bytes. */
+export function isLargerThan(maxBytes: number, args: readonly unknown[]): boolean {
+  try {
+    const json = JSON.stringify(args);
+    return 3 * json.length > maxBytes && new TextEncoder().encode(json).length > maxBytes;
+  } catch {
+    // The attempt reports that.
+    return false;
+  }
+}
+
 /** Copies arrays and plain objects. Instances of classes stay as they are, because they may have their own way to be serialized. */
 export function snapshotOf(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(snapshotOf);

@@ -1,12 +1,14 @@
-import { guard, isThenable, type OnError, report } from "./callbacks.ts";
+import { checked, guard, isThenable, type OnError, report } from "./callbacks.ts";
+import type { Condition } from "./condition.ts";
 import { painter, storePainter } from "./painter.ts";
 import { applyPatch, frozenCopy } from "./patch.ts";
+import type { OpenCall, Optimistic, RoomViews } from "./room-views.ts";
 import { listenToStatus } from "./status.ts";
 import { type Reader, Stream } from "./stream.ts";
 import type { Timer } from "./timing.ts";
-import type { HubConnectionLike, LiveError, StreamOptions, ViewState as ViewSnapshot } from "./types.ts";
+import type { HubConnectionLike, LiveError, LiveStore, StreamOptions, ViewState as ViewSnapshot } from "./types.ts";
 import { type Change, type ViewedCall, ViewState } from "./view-state.ts";
-import { type CallReply, readViewItem, type RoomAddress, viewStream } from "./wire.ts";
+import { type Hello, type Invocation, readViewItem } from "./wire.ts";
 
 // How long a call waits for its view after its reply, and for a callback that may itself be waiting for that call.
 const viewTimeout = 10000, callbackTimeout = 1000;
@@ -17,6 +19,18 @@ const holdTimeout = 30000;
 type Snapshot = ViewSnapshot<unknown>;
 
 const noView: Snapshot = Object.freeze({ view: undefined, error: undefined });
+
+/** What differs between the view of a room and a watched query. */
+export interface ViewSource {
+  readonly name: string;
+  readonly invocation: Invocation;
+  changeIn(optimistic: Optimistic): Change | undefined;
+  /** Returns why no stream may be opened now. Otherwise the view has a place until `release`. */
+  admit?(hello: Hello): Condition | undefined;
+  release?(): void;
+  /** Returns the present value of `ViewState.series`. */
+  series?(): string;
+}
 
 /** One call of a watch's callback, until its promise has ended. */
 interface Run {
@@ -35,31 +49,41 @@ interface Watch {
   run?: Run;
 }
 
-/** A call that has its reply, and waits until each watch has its view. */
-interface Wait {
+/** A call of the page that has no reply yet. */
+interface Pending {
   readonly call: ViewedCall;
-  readonly resolve: () => void;
   /** The runs that were going on when the call was made. The call does not wait for those with true, because they may be awaiting it. */
   readonly runs: Map<Run | undefined, boolean>;
+}
+
+/** A call that has its reply, and waits until each watch has its view. */
+interface Wait extends Pending {
+  readonly resolve: () => void;
   readonly timers: Timer[];
   /** The first revision that has the call. */
   revision?: number;
 }
 
-/** Gives all watches of one room their views from one stream, and lets the room's calls wait for them. */
+/** Gives all watches of a room's view, or of one query, their views from one stream, and lets the room's calls wait for them. */
 export class LiveView {
-  /** The view and the error for a store. */
-  snapshot = noView;
+  readonly store: LiveStore<Snapshot> = {
+    get: () => this.#snapshot,
+    subscribe: listener => checked(listener) && this.#add(() => void listener(), {}, true),
+  };
 
   /** A watch keeps this object from being collected. */
   owner: object | undefined;
 
   readonly #connection: HubConnectionLike;
-  readonly #room: RoomAddress;
+  readonly #room: RoomViews;
+  readonly #source: ViewSource;
   readonly #name: string;
-  readonly #state = new ViewState((change, view) => this.#applyChange(change, view));
+  readonly #pending = new Map<OpenCall, Pending>();
   readonly #watches = new Set<Watch>();
   readonly #waits = new Set<Wait>();
+  #state = this.#createState();
+  #snapshot = noView;
+  #series: string | undefined;
   #stream: Stream | undefined;
   #error: LiveError | undefined;
   #hold: { behind?: number; timer?: Timer } = {};
@@ -71,37 +95,53 @@ export class LiveView {
   // It rises with each change of the snapshot.
   #revision = 0;
 
-  constructor(connection: HubConnectionLike, room: RoomAddress) {
+  constructor(connection: HubConnectionLike, room: RoomViews, source: ViewSource) {
     this.#connection = connection;
     this.#room = room;
-    this.#name = `${room.type}.watch`;
+    this.#source = source;
+    this.#name = source.name;
   }
 
   watch(onView: (view: unknown) => unknown, options: StreamOptions): () => void {
     return this.#add(onView, options, false);
   }
 
-  subscribe(listener: () => void): () => void {
-    return this.#add(() => void listener(), {}, true);
+  made(open: OpenCall): void {
+    const runs: Pending["runs"] = new Map([...this.#watches].flatMap(({ run }) => run ? [[run, run.isCalling]] : []));
+    this.#pending.set(open, { call: this.#state.made(this.#source.changeIn(open.optimistic), open.after), runs });
   }
 
-  /** Makes a call with the function `send`, which takes a callback for each attempt. */
-  async call(send: (onSend: () => void) => Promise<CallReply>, optimistic: Change | undefined): Promise<unknown> {
-    const runs: Wait["runs"] = new Map([...this.#watches].flatMap(({ run }) => run ? [[run, run.isCalling]] : []));
-    const call = this.#state.made(optimistic);
-    const replied = send(() => this.#state.sent(call));
-    if (optimistic) this.#show({ isUrgent: true });
-    let reply: CallReply;
-    try {
-      reply = await replied;
-    } catch (error) {
-      this.#state.remove(call);
-      this.#show({ isUrgent: true });
-      throw error;
-    }
-    this.#state.answered(call, this.#hasPlainViews ? undefined : reply.version);
-    await new Promise<void>(resolve => this.#beginWait({ call, runs, resolve, timers: [] }));
-    return reply.value;
+  sent(open: OpenCall): void {
+    const pending = this.#pending.get(open);
+    if (pending) this.#state.sent(pending.call);
+  }
+
+  showChange(open: OpenCall): void {
+    if (this.#source.changeIn(open.optimistic)) this.#show({ isUrgent: true });
+  }
+
+  failed(open: OpenCall): void {
+    const pending = this.#take(open);
+    if (pending) this.#state.remove(pending.call);
+    this.#show({ isUrgent: true });
+  }
+
+  /** Adds a wait to a call whose reply has arrived `age` ms ago. */
+  answered(open: OpenCall, age: number): void {
+    const pending = this.#take(open);
+    if (!pending) return;
+    this.#state.answered(pending.call, this.#hasPlainViews ? undefined : open.reply!.version);
+    open.waits.push(new Promise(resolve => this.#beginWait({ ...pending, resolve, timers: [] }, viewTimeout - age)));
+  }
+
+  #take(open: OpenCall): Pending | undefined {
+    const pending = this.#pending.get(open);
+    this.#pending.delete(open);
+    return pending;
+  }
+
+  #createState(): ViewState {
+    return new ViewState((change, view) => this.#applyChange(change, view));
   }
 
   #add(callback: Watch["callback"], options: StreamOptions, isStore: boolean): () => void {
@@ -109,6 +149,7 @@ export class LiveView {
     const watch: Watch = { callback, onError, isStore, given: noView, revision: 0, draw: () => this.#draw(watch) };
     this.#watches.add(watch);
     this.#stream ??= new Stream(this.#connection, this.#name, {}, this.#createReader());
+    this.#room.add(this);
     this.#stream.resume();
     const stopStatus = listenToStatus(this.#connection, this.#stream, options);
     const error = this.#error;
@@ -129,12 +170,14 @@ export class LiveView {
     let view: unknown;
     return {
       isOfRoom: true,
+      admit: this.#source.admit,
       open: () => {
         view = undefined;
         this.#hasPlainViews = false;
         this.#state.opened();
         this.#restartHold();
-        return viewStream(this.#room);
+        if (this.#followSeries()) this.#show();
+        return this.#source.invocation;
       },
       receive: item => {
         // The first view of a stream ends an outage, so a callback gets it even if it is the same number or text as before.
@@ -157,7 +200,7 @@ export class LiveView {
 
         // A call may have ended the cause, so it waits for a stream from after its reply.
         for (const wait of this.#waits) {
-          if (wait.call.reply!.stream < this.#state.stream) this.#endWait(wait);
+          if (wait.call.reply!.stream < this.#state.stream || this.#stream?.isTurnedAway) this.#endWait(wait);
         }
         this.#setError(error);
         this.#report(error);
@@ -171,18 +214,31 @@ export class LiveView {
     };
   }
 
+  /** Forgets the result of another user. Returns whether the user has changed. */
+  #followSeries(): boolean {
+    const series = this.#source.series?.();
+    if (series === this.#series) return false;
+    this.#series = series;
+    this.#state.clear();
+    return true;
+  }
+
   #stop(): void {
     this.#stream?.stop();
     this.#stream = undefined;
+    this.#source.release?.();
     for (const wait of this.#waits) this.#endWait(wait);
     if (this.#watches.size > 0) return clearTimeout(this.#hold.timer);
     this.#error = undefined;
     this.#isRefused = false;
-    this.#state.clear();
+    this.#room.remove(this);
+    this.#pending.clear();
+    this.#state = this.#createState();
     this.#show();
   }
 
   #setError(error: LiveError): void {
+    this.#followSeries();
     if (error?.message !== this.#error?.message) this.#error = error;
     this.#show({ isUrgent: true });
   }
@@ -208,8 +264,9 @@ export class LiveView {
   /** Passes on what the state has decided. The page's own actions are urgent, and do not wait for the painter. */
   #show({ isUrgent = false } = {}): void {
     const { shown: view, heldBehind } = this.#state;
-    if (view !== this.snapshot.view || this.#error !== this.snapshot.error) {
-      this.snapshot = view === undefined && !this.#error ? noView : Object.freeze({ view, error: this.#error, ...this.#isRefused && { isRefused: true } });
+    if (view !== this.#snapshot.view || this.#error !== this.#snapshot.error || (this.#error && this.#series !== this.#snapshot.series)) {
+      const marks = { ...this.#isRefused && { isRefused: true as const }, ...this.#series !== undefined && { series: this.#series } };
+      this.#snapshot = view === undefined && !this.#error ? noView : Object.freeze({ view, error: this.#error, ...marks });
       this.#revision++;
     }
     if (heldBehind !== this.#hold.behind) this.#restartHold();
@@ -237,7 +294,7 @@ export class LiveView {
   #draw(watch: Watch): void {
     const { callback } = watch;
     while (!watch.run && watch.revision < this.#revision && this.#watches.has(watch)) {
-      const { snapshot } = this;
+      const snapshot = this.#snapshot;
       const isNews = watch.isStore ? snapshot !== watch.given : snapshot.view !== undefined && snapshot.view !== watch.given.view;
       [watch.given, watch.revision] = [snapshot, this.#revision];
       if (!isNews) break;
@@ -253,11 +310,11 @@ export class LiveView {
     this.#endWaits();
   }
 
-  #beginWait(wait: Wait): void {
+  #beginWait(wait: Wait, timeout: number): void {
     const { call, runs } = wait;
     const version = call.reply?.version;
     this.#waits.add(wait);
-    if (!this.#stream || (!version && !call.change)) this.#endWait(wait);
+    if (!this.#stream || this.#stream.isTurnedAway || (!version && !call.change)) this.#endWait(wait);
     else if (version && this.#stream.isDelaying) this.#stream.reopen();
     this.#show();
 
@@ -272,7 +329,7 @@ export class LiveView {
       for (const run of runs.keys()) runs.set(run, true);
       this.#endWaits();
     };
-    wait.timers.push(setTimeout(expire, viewTimeout));
+    wait.timers.push(setTimeout(expire, timeout));
     if (runs.size > 0) wait.timers.push(setTimeout(skipRuns, callbackTimeout));
   }
 

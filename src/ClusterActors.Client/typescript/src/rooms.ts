@@ -12,6 +12,7 @@ import { retryForever, startWithRetry } from "./start.ts";
 import { createStatusStore } from "./status.ts";
 import { maxRetryWindow, type Timer } from "./timing.ts";
 import type { AnyRooms, ConnectedRooms, ConnectOptions, HubConnectionLike, OfferedRoom, RoomClient, RoomConnection } from "./types.ts";
+import { createWeakCache } from "./weak-cache.ts";
 
 /**
  * Connects to a hub that the server maps with `MapRoomHub`, and returns its rooms immediately. Calls and streams wait for the connection.
@@ -85,19 +86,11 @@ export function roomsOf<TRooms extends Record<keyof TRooms, OfferedRoom> = AnyRo
   return clientOf(connection) as unknown as RoomClient<TRooms>;
 }
 
-/** A room that nothing uses any more is collected, where the runtime allows that. */
 function createRoomCache(connection: HubConnectionLike): (type: string, id?: string | null) => Room {
-  const rooms = new Map<string, { deref(): Room | undefined }>();
-  const registry = globalThis.FinalizationRegistry && new FinalizationRegistry<string>(key => rooms.get(key)?.deref() || rooms.delete(key));
+  const cached = createWeakCache<Room>();
   return (type, id = null) => {
     if (typeof type !== "string") throw new TypeError("The first argument must be the name of a room type.");
     if (id !== null && typeof id !== "string") throw new TypeError(`The id of the room ${type} must be a string, but its type is ${typeof id}.`);
-    const key = JSON.stringify([type, id]);
-    const known = rooms.get(key)?.deref();
-    if (known) return known;
-    const room = createRoom(connection, { type, id });
-    rooms.set(key, registry ? new WeakRef(room) : { deref: () => room });
-    registry?.register(room, key);
-    return room;
+    return cached(JSON.stringify([type, id]), () => createRoom(connection, { type, id }));
   };
 }

@@ -6,7 +6,7 @@ import { markStreamError, refusalBySignalR } from "./sentences.ts";
 import { listenToStatus } from "./status.ts";
 import { delayAfter, type Timer } from "./timing.ts";
 import type { HubConnectionLike, LiveError, StreamOptions } from "./types.ts";
-import { errorInItem, type HubError, type Invocation } from "./wire.ts";
+import { errorInItem, type Hello, type HubError, type Invocation } from "./wire.ts";
 
 // A stream that has lasted this long begins its retries with the shortest delay again.
 const stableTime = 5000;
@@ -28,6 +28,8 @@ export interface Reader {
   fail(error: LiveError): void;
   /** Whether it is a stream of a room hub, which waits for the hello and has its error as its last item. */
   readonly isOfRoom?: boolean;
+  /** Returns why the stream of a room may not be opened now, as the same object each time. It is asked again after each change of the monitor. */
+  admit?(hello: Hello): Condition | undefined;
   /** Whether the stream is live without an item. */
   readonly mayBeSilent?: boolean;
   /** A reader that is full pauses the stream until it is idle. */
@@ -66,6 +68,7 @@ export class Stream implements MonitoredStream {
   #phase: Phase = "waiting";
   #subscription: Subscription | undefined;
   #timer: Timer | undefined;
+  #obstacle: Condition | undefined;
   #failures = 0;
   #mayAwaitAdmission = true;
 
@@ -88,6 +91,11 @@ export class Stream implements MonitoredStream {
     return this.#phase === "delaying";
   }
 
+  /** Whether the reader has been told that it is not admitted. */
+  get isTurnedAway(): boolean {
+    return this.condition === this.#obstacle;
+  }
+
   /** Replaces the stream, or ends the pause after its failure. */
   reopen(): void {
     this.#close("waiting");
@@ -98,7 +106,9 @@ export class Stream implements MonitoredStream {
   resume(): void {
     if (this.#phase === "paused" && this.#reader.isIdle?.()) this.#phase = "waiting";
     if (this.#phase !== "waiting" || this.#connection.state !== "Connected" || this.#reader.isFull?.()) return;
-    if (this.#reader.isOfRoom && !loginsOf(this.#connection).hello) return this.#awaitHello();
+    const hello = this.#reader.isOfRoom ? loginsOf(this.#connection).hello : undefined;
+    if (this.#reader.isOfRoom && !hello) return this.#awaitHello();
+    if (hello && !this.#isAdmitted(hello)) return;
     this.#phase = "open";
     this.#timer = setTimeout(() => {
       this.#failures = 0;
@@ -110,6 +120,7 @@ export class Stream implements MonitoredStream {
   }
 
   connectionFailed(failure: ConnectionFailure): void {
+    if (this.#obstacle) this.#close("waiting");
     this.#setCondition(reconnecting(failure.error));
     if (this.#reader.connectionFailed) this.#reader.connectionFailed(failure);
     else if (failure.isUntold(this.#onError)) this.#reader.fail(failure.error);
@@ -133,6 +144,20 @@ export class Stream implements MonitoredStream {
     if (!refusal || refusal === this.condition.error) return;
     this.#setCondition(refused(refusal));
     queueMicrotask(() => this.#phase !== "stopped" && this.#reader.fail(refusal));
+  }
+
+  /** A page that replaces its queries opens the new ones just before the old ones end. So an obstacle is reported only if it outlasts the task. */
+  #isAdmitted(hello: Hello): boolean {
+    const obstacle = this.#reader.admit?.(hello);
+    if (obstacle === this.#obstacle) return !obstacle;
+    this.#obstacle = obstacle;
+    clearTimeout(this.#timer);
+    if (!obstacle) return true;
+    this.#timer = setTimeout(() => {
+      this.#setCondition(obstacle);
+      this.#reader.fail(obstacle.error!);
+    });
+    return false;
   }
 
   #subscribe(): void {
@@ -219,6 +244,7 @@ export class Stream implements MonitoredStream {
   #close(phase: Phase): void {
     if (this.#phase !== "stopped") this.#phase = phase;
     clearTimeout(this.#timer);
+    this.#obstacle = undefined;
     this.#subscription?.source?.dispose();
     this.#subscription = undefined;
   }

@@ -113,27 +113,31 @@ export interface OfferedRoom {
 }
 
 type PartOf<T, K extends string> = T extends { [key in K]: infer V } ? V : never;
-type CallArguments<TInput, TView> = {} extends TInput ? [input?: TInput, options?: CallOptions<TView>] : [input: TInput, options?: CallOptions<TView>];
+type CallArguments<TInput, TOptions> = {} extends TInput ? [input?: TInput, options?: TOptions] : [input: TInput, options?: TOptions];
 
-export interface CallOptions<TView> extends CommandOptions {
+export interface CallOptions<TView, TQueries = never> extends CommandOptions {
   /**
    * Returns the view as it will be after the call. The room's watches get that immediately, until the real view has the call or the call fails.
    * The function gets a frozen view, and runs again for each newer one. If it throws, the error is reported, and the call continues without it.
    * While the call has no reply, newer views wait, for 30 seconds at most.
    */
   optimistic?: (view: TView) => TView;
+  /** Like `optimistic`, for each watched query of the room that has one of these names, also if it is first watched during the call. */
+  optimisticQueries?: {
+    [TName in keyof TQueries]?: (result: PartOf<TQueries[TName], "result">, input: PartOf<TQueries[TName], "input">) => PartOf<TQueries[TName], "result">;
+  };
 }
 
-export interface RoomCalls<TCalls, TView = never> {
+export interface RoomCalls<TCalls, TView = never, TQueries = never> {
   /**
    * Makes an offered call, and resolves with its reply. It retries like `command`, takes effect once, and rejects with a `CommandError`.
    * The calls to one room take effect in the order in which you make them, and do not wait for other rooms.
    *
-   * It resolves when each watch of the room has been given a view with its save, and at the latest 10 seconds after the reply.
+   * It resolves when each watch of the room's view and queries has been given its save, and at the latest 10 seconds after the reply.
    * It waits at most 1 second for an async callback that was already running, because that callback may be awaiting the call.
    */
   call<TName extends keyof TCalls & string>(
-    name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">, TView>): Promise<PartOf<TCalls[TName], "reply">>;
+    name: TName, ...rest: CallArguments<PartOf<TCalls[TName], "input">, CallOptions<TView, TQueries>>): Promise<PartOf<TCalls[TName], "reply">>;
 }
 
 /** A value that changes. Both functions are bound, and fit React's `useSyncExternalStore`. */
@@ -161,6 +165,11 @@ export interface ViewState<TView> {
    * @internal
    */
   isRefused?: true;
+  /**
+   * For a query, names its room, its name and the user who has got this state.
+   * @internal
+   */
+  series?: string;
 }
 
 export interface RoomView<TView> {
@@ -168,6 +177,27 @@ export interface RoomView<TView> {
   watch(onView: (view: TView) => void, options?: StreamOptions): () => void;
   /** The view as a store, for a framework. A subscriber counts as a watch. All watches of a room share one stream. */
   readonly view: LiveStore<ViewState<TView>>;
+}
+
+/** A query with its input. It is watched like the view of a room, and its `view` is its result. */
+export interface WatchedQuery<TResult, TInput = unknown> extends RoomView<TResult> {
+  /** A frozen copy of the input. */
+  readonly input: TInput;
+  /**
+   * The `series` of a state that arrives now.
+   * @internal
+   */
+  readonly series: LiveStore<string | undefined>;
+}
+
+export interface RoomQueries<TQueries> {
+  /**
+   * Returns the same object for the same name and an equal input, and sends nothing. It throws if JSON cannot hold the input.
+   * A connection watches at most 100 queries. A further one gets the error `overloaded`, and begins when another one ends.
+   */
+  query<TName extends keyof TQueries & string>(
+    name: TName, ...input: {} extends PartOf<TQueries[TName], "input"> ? [input?: PartOf<TQueries[TName], "input">] : [input: PartOf<TQueries[TName], "input">]
+  ): WatchedQuery<PartOf<TQueries[TName], "result">, PartOf<TQueries[TName], "input">>;
 }
 
 export interface HistoryEntry<TEntry> {
@@ -194,8 +224,9 @@ export interface RoomPresence {
   presence(onUsers: (users: readonly string[]) => void, options?: StreamOptions): () => void;
 }
 
-/** One room. It has the members for its view, its history and its presence only if the server offers those. */
-export type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"], PartOf<TRoom, "view">>
+/** One room. It has the members for its view, queries, history and presence only if the server offers those. */
+export type RoomRef<TRoom extends OfferedRoom> = RoomCalls<TRoom["calls"], PartOf<TRoom, "view">, PartOf<TRoom, "queries">>
+  & (TRoom extends { queries: infer TQueries } ? RoomQueries<TQueries> : {})
   & (TRoom extends { view: infer TView } ? RoomView<TView> : {})
   & (TRoom extends { entry: infer TEntry } ? RoomHistory<TEntry> : {})
   & (TRoom extends { presence: unknown } ? RoomPresence : {});
@@ -238,5 +269,11 @@ export interface ConnectOptions {
 }
 
 /** Any offers, for a page without generated types. */
-export type AnyRooms =
-  Record<string, { id: string | null; calls: Record<string, { input: any; reply: any }>; view: any; entry: any; presence: readonly string[] }>;
+export type AnyRooms = Record<string, {
+  id: string | null;
+  calls: Record<string, { input: any; reply: any }>;
+  queries: Record<string, { input: any; result: any }>;
+  view: any;
+  entry: any;
+  presence: readonly string[];
+}>;

@@ -65,7 +65,6 @@ export class ViewState {
   #held: RealView[] = [];
   #arrivals = 0;
   #lastCall = 0;
-  #lastReply: Version | undefined;
 
   /** The function applies a call's change to a view. It returns undefined if that has failed. */
   constructor(apply: (change: Change, view: unknown) => unknown) {
@@ -84,9 +83,9 @@ export class ViewState {
     return [...this.#calls].some(call => call.reply && compare(newest, call) === "may have" && call.reply.version?.epoch !== newest.version?.epoch);
   }
 
-  /** Returns a new call, which can have an optimistic change. */
-  made(change: Change | undefined): ViewedCall {
-    const call = { number: ++this.#lastCall, change, after: this.#lastReply, isShown: false };
+  /** Returns a new call, which can have an optimistic change. `after` is the version of the last reply before it was made. */
+  made(change: Change | undefined, after: Version | undefined): ViewedCall {
+    const call = { number: ++this.#lastCall, change, after, isShown: false };
     if (change) {
       this.#calls.add(call);
       this.#settle();
@@ -100,7 +99,6 @@ export class ViewState {
 
   answered(call: ViewedCall, version: Version | undefined): void {
     call.reply = { version, stream: this.stream };
-    this.#lastReply = version;
     for (const later of version?.isExact ? this.#calls : []) {
       if (later.number > call.number) later.after = version;
     }

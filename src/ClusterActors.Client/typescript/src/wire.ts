@@ -26,6 +26,8 @@ export interface Hello {
   maxCalls: number;
   /** The most bytes that the JSON of `callArguments` may have. */
   maxCallBytes: number | null;
+  /** The most queries that a connection may watch. */
+  maxQueries: number;
 }
 
 /** Why a room hub has ended one attempt of a call, or a stream. */
@@ -48,6 +50,9 @@ export const errorInItem = (item: unknown): HubError | undefined => (item as { e
 export const userStream: Invocation = ["ClusterActors.User"];
 
 export const viewStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.Watch", type, id];
+
+/** Its items are those of `viewStream`. */
+export const queryStream = (room: RoomAddress, name: string, input: unknown): Invocation => ["ClusterActors.Query", ...callArguments(room, name, input)];
 
 /** Like the method of an application's own hub, this one takes the position as a further argument. */
 export const historyStream = ({ type, id }: RoomAddress): Invocation => ["ClusterActors.Follow", type, id];
