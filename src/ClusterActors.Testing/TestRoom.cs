@@ -80,10 +80,12 @@ public sealed class TestRoom : IAsyncDisposable
     /// <summary>Reaches the other rooms of the test. They share the clock and the store.</summary>
     public IRooms Rooms => _runtime;
 
-    /// <summary>The room itself, for example to watch it.</summary>
+    /// <summary>The room itself, for example to watch its view or a query.</summary>
     public IRoomRef Room => _room;
 
     private RoomType Type => _runtime.Types.Find(_key.Type)!;
+
+    private TableScan Scan => new(_key, key => _store.ReadAsync(key, CancellationToken.None));
 
     /// <summary>Sets up a room. It starts with its first call.</summary>
     /// <typeparam name="TRoom">The room to test.</typeparam>
@@ -173,6 +175,19 @@ public sealed class TestRoom : IAsyncDisposable
             ? (TState?)_runtime.Types.Json.Dialects.Read(Encoding.UTF8.GetBytes(json), typeof(TState)).Value
             : default;
 
+    /// <summary>Reads the saved rows of a table from the store, in the order of their keys. Access rules do not apply.</summary>
+    /// <param name="table">The name in the table's <see cref="RoomTableAttribute"/>.</param>
+    /// <exception cref="ArgumentException">The room has no such table.</exception>
+    public async Task<IReadOnlyDictionary<string, TRow>> GetRowsAsync<TRow>(string table)
+    {
+        var format = Type.Code.Rows.FirstOrDefault(each => each.Table == table)
+            ?? throw new ArgumentException($"The room {Type.Class.Name} has no field with [RoomTable(\"{table}\")].", nameof(table));
+        SortedDictionary<string, TRow> rows = new(StringComparer.Ordinal);
+        await foreach (var row in Scan.ReadAsync(table).ConfigureAwait(false))
+            rows.Add(row.Key, (TRow)format.Read(row.Json.Span, row.Version).Value);
+        return rows;
+    }
+
     /// <summary>Returns what a viewer sees now. Without <see cref="As"/> or <see cref="AsServer"/>, access rules take the viewer for the user.</summary>
     /// <exception cref="InvalidOperationException">The room has no view of that type.</exception>
     /// <exception cref="RoomException">The view has thrown or refused, or is too large.</exception>
@@ -236,11 +251,25 @@ public sealed class TestRoom : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(stateVersion, 1);
         var state = Encoding.UTF8.GetBytes(JsonElement.Parse(json).GetRawText());
         await StopRoomsAsync(forGood: false).ConfigureAwait(false);
-        var stored = await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false);
-        var record = (stored is null ? RoomRecord.Empty : RoomRecordJson.Read(stored.Json, out _)) with { State = state, StateVersion = stateVersion };
-        if (await _store.TryWriteAsync(
-            _key, RoomRecordJson.Write(record, new CallReceipts()), stored?.Version, null, CancellationToken.None).ConfigureAwait(false) is null)
-            throw new InvalidOperationException("The room has saved meanwhile. Await its calls before you set its state.");
+        await ChangeRecordAsync(record => record with { State = state, StateVersion = stateVersion }).ConfigureAwait(false);
+    }
+
+    /// <summary>Stops all rooms, and stores a row as another release of your code would have. Use it to test a migration.</summary>
+    /// <param name="table">The name in the table's <see cref="RoomTableAttribute"/>.</param>
+    /// <param name="key">The key of the row.</param>
+    /// <param name="json">The row as JSON.</param>
+    /// <param name="stateVersion">The <see cref="IMigrateState.StateVersion"/> of that release.</param>
+    /// <exception cref="JsonException">The text is not JSON.</exception>
+    public async Task SetRowAsync(string table, string key, string json, int stateVersion = 1)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(table);
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        ArgumentOutOfRangeException.ThrowIfLessThan(stateVersion, 1);
+        var row = StoredRow.Of(table, key, stateVersion, Encoding.UTF8.GetBytes(JsonElement.Parse(json).GetRawText()));
+        await StopRoomsAsync(forGood: false).ConfigureAwait(false);
+        var others = await Scan.ReadAsync(table).Where(other => other.Key != key).ToListAsync().ConfigureAwait(false);
+        var size = new TableSize(others.Count + 1, others.Append(row).Sum(each => (long)each.Bytes));
+        await ChangeRecordAsync(record => record with { Tables = record.Tables.WithChanged([row], [new(table, size)]) }).ConfigureAwait(false);
     }
 
     /// <summary>Advances the clock. Each alarm and timer runs at its time, and has saved and published when the task completes.</summary>
@@ -267,7 +296,7 @@ public sealed class TestRoom : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops all rooms, as a move to another worker does. State, history and alarms remain; fields and timers are lost.</summary>
+    /// <summary>Stops all rooms, as a move to another worker does. State, rows, history and alarms remain; fields and timers are lost.</summary>
     /// <remarks>The room's jobs are cancelled, and begin their next attempt.</remarks>
     public async Task RestartAsync()
     {
@@ -296,6 +325,15 @@ public sealed class TestRoom : IAsyncDisposable
 
     private async Task<RoomRecord> ReadRecordAsync() =>
         (await _runtime.Operations.InspectAsync(_key, CancellationToken.None).ConfigureAwait(false))?.Record ?? RoomRecord.Empty;
+
+    private async Task ChangeRecordAsync(Func<RoomRecord, RoomRecord> change)
+    {
+        var stored = await _store.ReadAsync(_key, CancellationToken.None).ConfigureAwait(false);
+        var record = change(stored is null ? RoomRecord.Empty : RoomRecordJson.Read(stored.Json, out _));
+        if (await _store.TryWriteAsync(
+            _key, RoomRecordJson.Write(record, new CallReceipts()), stored?.Version, null, CancellationToken.None).ConfigureAwait(false) is null)
+            throw new InvalidOperationException("The room has saved meanwhile. Await its calls before you set its state or its rows.");
+    }
 
     private async Task<ImmutableSortedDictionary<string, Job>> ReadActiveJobsAsync() =>
         (await ReadRecordAsync().ConfigureAwait(false)).Jobs.Where(job => !job.Value.IsSetAside).ToImmutableSortedDictionary(StringComparer.Ordinal);

@@ -31,15 +31,61 @@ internal sealed class StoredRows(RoomKey room, Func<RoomKey, Task<StoredRoom?>> 
     /// <exception cref="InvalidDataException">
     /// A segment is missing or damaged. Unless the caller is the room's current actor, a merge may have removed it, and the room has a newer record.
     /// </exception>
-    public IAsyncEnumerable<StoredRow> ReadAsync(TableLog log) => MergeAsync(log.Recent, log.Runs, keepsRemovals: false);
+    public IAsyncEnumerable<StoredRow> ReadAsync(TableLog log) => MergeAsync(CursorsOf(log.Recent, log.Runs), keepsRemovals: false);
+
+    /// <summary>Returns the rows of one table after a key. It reads only a few of the segments before them.</summary>
+    /// <inheritdoc cref="ReadAsync(TableLog)" path="/exception"/>
+    public async IAsyncEnumerable<StoredRow> ReadAsync(TableLog log, string table, string after)
+    {
+        var (clearing, start) = (StoredRow.Clearing(table), StoredRow.Removal(table, after));
+        List<Cursor> cursors = [];
+
+        // The merge begins after the entry that may clear the table, so it must not get the runs that this entry hides.
+        foreach (var cursor in CursorsOf(log.Recent, log.Runs).OrderBy(cursor => cursor.Age))
+        {
+            cursors.Add(cursor);
+            var first = cursor.Rows;
+            if (cursor.Run is { } run)
+            {
+                first = await SegmentAsync(run, await FindAsync(run, clearing).ConfigureAwait(false)).ConfigureAwait(false);
+                cursor.NextSegment = await FindAsync(run, start).ConfigureAwait(false);
+            }
+
+            if (first.BinarySearch(clearing) >= 0)
+                break;
+        }
+
+        var rows = MergeAsync([.. cursors], keepsRemovals: false).SkipWhile(row => row.CompareTo(start) <= 0).TakeWhile(row => row.Table == table);
+        await foreach (var row in rows.ConfigureAwait(false))
+            yield return row;
+    }
 
     /// <summary>Returns the entries of the run that a draft describes.</summary>
     /// <inheritdoc cref="ReadAsync(TableLog)" path="/exception"/>
-    public IAsyncEnumerable<StoredRow> ReadAsync(RunDraft draft) => MergeAsync(draft.Changes, draft.Inputs, keepsRemovals: !draft.IsOldest);
+    public IAsyncEnumerable<StoredRow> ReadAsync(RunDraft draft) => MergeAsync(CursorsOf(draft.Changes, draft.Inputs), keepsRemovals: !draft.IsOldest);
 
-    private async IAsyncEnumerable<StoredRow> MergeAsync(IEnumerable<StoredRow> changes, IReadOnlyList<TableRun> runs, bool keepsRemovals)
+    private static Cursor[] CursorsOf(IEnumerable<StoredRow> changes, IReadOnlyList<TableRun> runs) =>
+        [new(age: 0, [.. changes], run: null), .. runs.Select((run, index) => new Cursor(runs.Count - index, [], run))];
+
+    /// <summary>Returns the number of the only segment that can have an entry.</summary>
+    private async Task<int> FindAsync(TableRun run, StoredRow entry)
     {
-        Cursor[] cursors = [new(age: 0, [.. changes], run: null), .. runs.Select((run, index) => new Cursor(runs.Count - index, [], run))];
+        var (low, high) = (0, run.Segments - 1);
+        while (low < high)
+        {
+            var middle = (low + high + 1) / 2;
+            var rows = await SegmentAsync(run, middle).ConfigureAwait(false);
+            (low, high) = rows[0].CompareTo(entry) <= 0 ? (middle, high) : (low, middle - 1);
+        }
+
+        return low;
+    }
+
+    private async Task<List<StoredRow>> SegmentAsync(TableRun run, int number) =>
+        RowsOf(await read(SegmentRecords.KeyOf(room, run.Id, number)).ConfigureAwait(false), run, number);
+
+    private async IAsyncEnumerable<StoredRow> MergeAsync(Cursor[] cursors, bool keepsRemovals)
+    {
         try
         {
             Array.ForEach(cursors, ReadAhead);
@@ -87,19 +133,23 @@ internal sealed class StoredRows(RoomKey room, Func<RoomKey, Task<StoredRoom?>> 
         var stored = await reading.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var number = cursor.NextSegment++;
         ReadAhead(cursor);
+        (cursor.Rows, cursor.Index) = (RowsOf(stored, cursor.Run!, number), 0);
+        return true;
+    }
+
+    private List<StoredRow> RowsOf(StoredRoom? segment, TableRun run, int number)
+    {
         try
         {
-            (cursor.Rows, cursor.Index) = (stored is null ? [] : RowSegment.Read(stored.Json), 0);
+            return segment is not null && RowSegment.Read(segment.Json) is [_, ..] rows ? rows : throw Lost(cause: null);
         }
         catch (Exception failure) when (failure is JsonException or InvalidOperationException)
         {
             throw Lost(failure);
         }
 
-        return cursor.Rows.Count > 0 ? true : throw Lost(cause: null);
-
         InvalidDataException Lost(Exception? cause) => new(
-            $"The store has {(cause is null ? "lost" : "damaged")} the rows in its record {SegmentRecords.KeyOf(room, cursor.Run!.Id, number)}. "
+            $"The store has {(cause is null ? "lost" : "damaged")} the rows in its record {SegmentRecords.KeyOf(room, run.Id, number)}. "
             + $"Import a backup that has the records of the type {SegmentRecords.Type}.",
             cause);
     }

@@ -1,0 +1,77 @@
+using System.Text.Json.Nodes;
+using ClusterActors.Testing;
+
+namespace ClusterActors.Rooms.Tests;
+
+public sealed class TestRoomTableSpecs
+{
+    private sealed record Chore(string Text, string? Owner = null);
+
+    private sealed record Add(string Key, Chore Chore) : IRoomCall;
+
+    private sealed record Mine : IRoomQuery<string[]>;
+
+    [Room("chores")]
+    private sealed class ChoresRoom : Room<int>, IMigrateState
+    {
+        [RoomTable("chores")]
+        private readonly RoomTable<Chore> _chores = new();
+
+        public static int StateVersion => 2;
+
+        public static JsonNode Migrate(JsonNode state, int version) => state;
+
+        public static JsonNode MigrateRow(string table, JsonNode row, int version) => new JsonObject { ["text"] = row.DeepClone(), ["owner"] = "ann" };
+
+        public void Handle(Add call) => _chores.Put(call.Key, call.Chore);
+
+        public string[] Handle(Mine query) => [.. _chores.Where(chore => chore.Owner == Caller).Select(chore => chore.Text)];
+
+        protected override int Initial() => 0;
+    }
+
+    [Fact]
+    public async Task A_test_reads_the_saved_rows_in_order_and_they_survive_a_restart()
+    {
+        await using var room = TestRoom.Start<ChoresRoom>();
+        Assert.Empty(await room.GetRowsAsync<Chore>("chores"));
+        var large = new Chore(new string('x', 20_000));
+
+        await room.CallAsync(new Add("a", large));
+        await room.CallAsync(new Add("B", new("sweep", "ann")));
+        await room.RestartAsync();
+
+        Assert.Equal([new("B", new("sweep", "ann")), new("a", large)], (await room.GetRowsAsync<Chore>("chores")).ToList());
+        Assert.Equal(["sweep"], await room.As("ann").CallAsync(new Mine()));
+        await Assert.ThrowsAsync<ArgumentException>(() => room.GetRowsAsync<Chore>("chore"));
+    }
+
+    [Fact]
+    public async Task A_test_stores_rows_of_an_earlier_version()
+    {
+        await using var room = TestRoom.Start<ChoresRoom>();
+        await room.CallAsync(new Add("a", new("sweep", "ann")));
+
+        await room.SetRowAsync("chores", "a", "\"cook\"");
+        await room.SetRowAsync("chores", "b", """{ "text": "wash", "owner": "ann" }""", stateVersion: 2);
+
+        Assert.Equal(["cook", "wash"], await room.As("ann").CallAsync(new Mine()));
+        Assert.Equal(new Chore("cook", "ann"), (await room.GetRowsAsync<Chore>("chores"))["a"]);
+    }
+
+    [Fact]
+    public async Task A_test_watches_a_query_as_a_user_through_a_restart()
+    {
+        await using var room = TestRoom.Start<ChoresRoom>();
+        await using var mine = room.As("ann").Room.WatchAsync(new Mine()).GetAsyncEnumerator();
+        Assert.True(await mine.MoveNextAsync());
+        Assert.Empty(mine.Current);
+
+        await room.CallAsync(new Add("a", new("cook", "bo")));
+        await room.RestartAsync();
+        await room.CallAsync(new Add("b", new("sweep", "ann")));
+
+        Assert.True(await mine.MoveNextAsync());
+        Assert.Equal(["sweep"], mine.Current);
+    }
+}
