@@ -99,12 +99,16 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
         return Wording.WithoutControls(string.Join(' ', all.Take(MaxShownProblems)) + rest);
     }
 
-    private static string Describe(RoomType type, string subject, Lack lack) =>
-        $"The {subject} of the room type {type.Name} {lack.Problem}{(subject == ShapeRecord.State ? " A migration with IMigrateState works too." : "")}";
+    private static string Describe(RoomType type, string subject, Lack lack) => $"The {subject} of the room type {type.Name} {lack.Problem}" + (
+        subject == ShapeRecord.State ? " A migration with IMigrateState works too."
+        : Is(subject, ShapeRecord.Table) ? " A higher StateVersion works too, if IMigrateState.MigrateRow removes the old name."
+        : "");
 
     private static string BuildOf(RoomType type) => Shape.HashOf($"{type.Class} {type.Class.Module.ModuleVersionId}");
 
-    private static bool IsFoundByUse(string subject) => subject != ShapeRecord.State && !subject.StartsWith(ShapeRecord.Call, StringComparison.Ordinal);
+    private static bool IsFoundByUse(string subject) => Is(subject, ShapeRecord.Job) || Is(subject, ShapeRecord.Entry);
+
+    private static bool Is(string subject, string kind) => subject.StartsWith(kind, StringComparison.Ordinal);
 
     /// <summary>Returns the result of a search, or what to assume for a store that cannot list its rooms.</summary>
     private static async Task<T> SearchAsync<T>(Func<Task<T>> search, T assumed)
@@ -156,9 +160,19 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
             (record, lacks) = (record.Forgetting(), []);
         foreach (var each in lacks.FindAll(each => each.Lack.IsHarmlessIfUnused))
         {
-            var inSegments = each.Subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal);
-            if (!await SearchAsync(() => values.MayHaveAsync(each.Lack.Part.Name, inSegments).AsTask(), assumed: true).ConfigureAwait(false))
+            if (!await SearchAsync(() => IsUsedAsync(each.Subject, each.Lack.Part).AsTask(), assumed: true).ConfigureAwait(false))
                 lacks.Remove(each);
+        }
+
+        // One version covers the state and all tables, so a higher one does not prove that the migration knows of a table's change.
+        foreach (var table in type.Code.Rows)
+        {
+            var subject = ShapeRecord.Table + table.Table;
+            foreach (var doubt in record.DoubtsOf(subject, own[subject]))
+            {
+                if (await SearchAsync(() => values.HasUnreadAsync(table, doubt.Part.Name), assumed: false).ConfigureAwait(false))
+                    lacks.Add((subject, doubt));
+            }
         }
 
         lacks.AddRange(found.Where(finding => finding is { Lack: not null, IsDeclared: false }).Select(finding => (finding.Subject, finding.Lack!)));
@@ -177,14 +191,21 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
             [.. lacks.Select(each => Describe(type, each.Subject, each.Lack))],
             FleetShapes.NameOf(type.Name, string.Join('\n', change)));
 
+        ValueTask<bool> IsUsedAsync(string subject, ShapePart part) => part.Kind == PartKind.Table
+            ? values.HasRowsAsync(part.Name)
+            : values.MayHaveAsync(part.Name, inSegments: Is(subject, ShapeRecord.Entry) || Is(subject, ShapeRecord.Table));
+
         JsonCarrier? CarrierOnce(string subject) => carriers.TryGetValue(subject, out var known) ? known : carriers[subject] = CarrierOf(subject);
     }
 
-    /// <summary>Returns this release's shapes of the state, of the calls, and of those jobs and entries that the type is known to have.</summary>
+    /// <summary>Returns this release's shapes of the state, the tables and the calls, and of those jobs and entries that the type is known to have.</summary>
     private Dictionary<string, Shape> ShapesOf(RoomType type, IEnumerable<string> subjects)
     {
         var own = type.MethodsByName.ToDictionary(method => ShapeRecord.Call + method.Key, method => Shape.Of(method.Value.Call.Written));
         own[ShapeRecord.State] = type.State!.Shape;
+        own[ShapeRecord.Tables] = Shape.OfTables(type.Code.Tables);
+        foreach (var table in type.Code.Rows)
+            own[ShapeRecord.Table + table.Table] = table.Shape;
         foreach (var subject in subjects)
         {
             if (!own.ContainsKey(subject) && CarrierOf(subject) is { } carrier)
@@ -197,10 +218,10 @@ internal sealed class ShapeCheck(RoomRuntime runtime, FleetShapes shapes, ILoggi
     /// <returns><see langword="null"/> if this release has no such job or class of entries. Their use then fails with an error.</returns>
     private JsonCarrier? CarrierOf(string subject)
     {
-        if (subject.StartsWith(ShapeRecord.Job, StringComparison.Ordinal))
+        if (Is(subject, ShapeRecord.Job))
             return runtime.Jobs.CarrierOf(subject[ShapeRecord.Job.Length..]);
         var json = runtime.Types.Json;
-        return subject.StartsWith(ShapeRecord.Entry, StringComparison.Ordinal)
+        return Is(subject, ShapeRecord.Entry)
             && json.EntryClasses.ContractsOf(subject[ShapeRecord.Entry.Length..]) is [var entry]
             ? json.EntryCarrierOf(entry.Type)
             : null;

@@ -26,6 +26,9 @@ internal sealed class StoredValues(RoomContext context, RoomType type, Func<stri
     // A renamed member is in almost all entries of its class, and no entry is saved again without it.
     private const int MaxSegments = 1000;
 
+    // A migration that removes a member from this many rows knows of it.
+    private const int MaxRowsWithMember = 1000;
+
     // A search that is longer than this lets other workers run the rooms meanwhile.
     private const int QuickRecords = 5000;
 
@@ -38,7 +41,32 @@ internal sealed class StoredValues(RoomContext context, RoomType type, Func<stri
     /// <summary>Whether the type has a room. A deleted one leaves an empty record for a while.</summary>
     public ValueTask<bool> HasRoomsAsync() => Rooms.AnyAsync(room => !InspectedRoom.Of(room.Key, room.Value, type: null).IsEmpty, ended);
 
-    /// <summary>Whether a room or its history may have the name of an enum's member, alone or among flags.</summary>
+    public ValueTask<bool> HasRowsAsync(string table) => RoomsWith(table).AnyAsync(ended);
+
+    /// <summary>Whether a row has a value in a member that this release does not read, even after its migration.</summary>
+    public async Task<bool> HasUnreadAsync(RowFormat table, string member)
+    {
+        var name = Encoding.UTF8.GetBytes(RoomNames.IsName(member) ? $"\"{member}\":" : "");
+        byte[] empty = [.. name, .. "null"u8];
+
+        // The listing would time out while a large room is read.
+        var rooms = await RoomsWith(table.Table).ToListAsync(ended).ConfigureAwait(false);
+        return await rooms.ToAsyncEnumerable().SelectMany(RowsOfAsync)
+            .Where(row => name is [] || row.Json.Span.Count(name) > row.Json.Span.Count(empty))
+            .Take(MaxRowsWithMember)
+            .AnyAsync(row => OrNone(() => table.Read(row.Json.Span, row.Version).Lacks).Any(lack => lack.Part.Name == member), ended)
+            .ConfigureAwait(false);
+
+        async IAsyncEnumerable<StoredRow> RowsOfAsync(string id)
+        {
+            var rows = new TableScan(new(type.Name, id), ReadAsync).ReadAsync(table.Table).GetAsyncEnumerator(ended);
+            await using var _ = rows.ConfigureAwait(false);
+            while (await TryMoveNextAsync(rows).ConfigureAwait(false))
+                yield return rows.Current;
+        }
+    }
+
+    /// <summary>Whether a room or its segments may have the name of an enum's member, alone or among flags.</summary>
     public async ValueTask<bool> MayHaveAsync(string name, bool inSegments)
     {
         var (last, flag) = (Encoding.UTF8.GetBytes($"{name}\""), Encoding.UTF8.GetBytes($"{name},"));
@@ -110,14 +138,42 @@ internal sealed class StoredValues(RoomContext context, RoomType type, Func<stri
         }
     }
 
+    // A room with damaged rows is unreadable, and must not keep the others from starting.
+    private static async ValueTask<bool> TryMoveNextAsync(IAsyncEnumerator<StoredRow> rows)
+    {
+        try
+        {
+            return await rows.MoveNextAsync().ConfigureAwait(false);
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+    }
+
+    private IAsyncEnumerable<string> RoomsWith(string table) =>
+        Rooms.Where(room => InspectedRoom.Of(room.Key, room.Value, type: null).Record.Tables.Sizes.ContainsKey(table)).Select(room => room.Key);
+
+    private async Task<StoredRoom?> ReadAsync(RoomKey key)
+    {
+        CountRecord();
+        using var timeout = context.Clock.NewTimeout(FleetShapes.StepTimeout, ended);
+        return await context.Node.Store.ReadAsync(key, timeout.Token).ConfigureAwait(false);
+    }
+
+    private void CountRecord()
+    {
+        if (++_records == QuickRecords)
+            context.Hosting.Change(state => state with { Survey = $"this worker reads the stored rooms of the type {type.Name} to check its release" });
+    }
+
     private async IAsyncEnumerable<KeyValuePair<string, StoredRoom>> ListAsync(
         string recordType, string prefix, [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var timeout = context.Clock.NewTimeout(FleetShapes.StepTimeout, cancellation);
         await foreach (var record in context.Node.Store.ListRoomsAsync(recordType, prefix, after: null, timeout.Token).ConfigureAwait(false))
         {
-            if (++_records == QuickRecords)
-                context.Hosting.Change(state => state with { Survey = $"this worker reads the stored rooms of the type {type.Name} to check its release" });
+            CountRecord();
             timeout.Restart(FleetShapes.StepTimeout);
             yield return record;
         }

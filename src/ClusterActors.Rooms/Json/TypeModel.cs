@@ -31,6 +31,9 @@ internal enum PartKind
 
     /// <summary>A member of an enum that is written as its number.</summary>
     Number,
+
+    /// <summary>A table of a room class.</summary>
+    Table,
 }
 
 /// <summary>Something that the JSON of a type can contain.</summary>

@@ -8,6 +8,7 @@ namespace ClusterActors.Rooms.Records;
 internal sealed class RowFormat : StoredFormat
 {
     private readonly Func<JsonNode, int, JsonNode>? _migrate;
+    private readonly Func<object, object?>? _id;
 
     /// <exception cref="InvalidOperationException">A row could be changed in place.</exception>
     public RowFormat(RoomClass room, TableField table, RoomJson json)
@@ -15,6 +16,7 @@ internal sealed class RowFormat : StoredFormat
     {
         Table = table.Name;
         _migrate = room.MigrateRow is { } migrate ? (row, version) => migrate(table.Name, row, version) : null;
+        _id = Contract.Properties.FirstOrDefault(property => property.Name.Equals(JsonParts.Id, StringComparison.OrdinalIgnoreCase))?.Get;
         if (DeepImmutable.FindInRow(table.Row, Contract.Options) is { } part)
         {
             throw new InvalidOperationException(
@@ -27,6 +29,9 @@ internal sealed class RowFormat : StoredFormat
 
     /// <summary>The shape of a row. A higher version declares no change of it, unless the room migrates its rows.</summary>
     public override Shape Shape => _migrate is null ? Shape.Of(Contract) : base.Shape;
+
+    /// <summary>Returns what tells a row from the others of its type, whatever its key is: its <c>Id</c>, or else all of it.</summary>
+    public object IdentityOf(object row) => (Contract.Type, _id?.Invoke(row) ?? row);
 
     /// <summary>Migrates and deserializes a row. It can throw anything.</summary>
     /// <param name="json">The stored row.</param>

@@ -23,7 +23,7 @@ internal sealed record ShapePart(PartKind Kind, string Name, string? Source = nu
 /// <summary>Something that stored JSON can have, and that a new shape would not read as it was meant.</summary>
 /// <param name="Path">Where it is, such as <c>Risks.Allergies</c>.</param>
 /// <param name="Part">The part of the earlier shape.</param>
-/// <param name="IsHarmlessIfUnused">Whether it is the name of an enum's member that has gone, without a new one that may have replaced it.</param>
+/// <param name="IsHarmlessIfUnused">Whether it is a table or the name of an enum's member that has gone, without a new one that may have replaced it.</param>
 internal sealed record Lack(string Path, ShapePart Part, bool IsHarmlessIfUnused = false)
 {
     /// <summary>The new member that may have replaced one which is now computed.</summary>
@@ -40,12 +40,14 @@ internal sealed record Lack(string Path, ShapePart Part, bool IsHarmlessIfUnused
         PartKind.Case => $"lacks the union case {Path}. Put it back, or keep its name with [RoomCase(\"{Part.Name}\")].",
         PartKind.Name => $"lacks the enum member {Path}. Put it back, or keep its name with [JsonStringEnumMemberName(\"{Part.Name}\")].",
         PartKind.Number => $"lacks the enum member {Path} with the number {Part.Number}. Give it that number.",
+        PartKind.Table => $"lacks the table {Path}. If you have renamed it, keep the stored name with [RoomTable(\"{Part.Name}\")]. "
+            + "To remove it, first Clear it in all rooms.",
         _ => $"lacks the collection {Path}. Put it back.",
     };
 }
 
 /// <summary>The members, cases and enum names that the JSON of a type can have. It has no names of classes, unless the JSON has them too.</summary>
-/// <param name="Version">The version of a state, and otherwise 1.</param>
+/// <param name="Version">The version of a state or of migrated rows, and otherwise 1.</param>
 /// <param name="IgnoresCase">Whether the names of members are read in any case.</param>
 /// <param name="Types">The parts of the type, and then those of the types inside it.</param>
 internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
@@ -60,7 +62,7 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
     /// <summary>The <see cref="Loose"/> names of all members, at any depth.</summary>
     [JsonIgnore]
     public HashSet<string> Names => field ??= Types.SelectMany(parts => parts)
-        .Where(part => part.Kind is PartKind.Member || !IsRead(part.Kind))
+        .Where(part => part.Kind is PartKind.Member or PartKind.Table || !IsRead(part.Kind))
         .SelectMany(part => new[] { Loose(part.Name), Loose(part.Source ?? part.Name) })
         .ToHashSet();
 
@@ -92,6 +94,10 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
             .Select(part => new ShapePart(part.Kind, part.Name, part.Source, IsRead(part.Kind) ? Add(part.Type) : null));
     }
 
+    /// <summary>Returns the shape whose parts are the tables of a room class.</summary>
+    public static Shape OfTables(IEnumerable<TableField> tables) =>
+        new(RoomClass.FirstStateVersion, IgnoresCase: false, [[.. tables.Select(table => new ShapePart(PartKind.Table, table.Name))]]);
+
     /// <summary>Returns a name in a form that is the same under all naming policies of .NET.</summary>
     public static string Loose(string name) => string.Concat(name.Where(letter => letter is not ('_' or '-')).Select(char.ToLowerInvariant));
 
@@ -110,6 +116,11 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
     /// <summary>Lists what an earlier shape has and this one lacks. A higher version has a migration, which declares any change.</summary>
     public IEnumerable<Lack> LacksOf(Shape earlier) =>
         earlier.Version != Version || earlier.Types is [] || Types is [] ? [] : Compare(earlier, before: 0, now: 0, path: "", []);
+
+    /// <summary>Lists the members of an earlier shape that have no member of the same name in JSON here, whatever the versions are.</summary>
+    public IEnumerable<Lack> NamesLostFrom(Shape earlier) =>
+        new Shape(earlier.Version, IgnoresCase, [.. Types.Select(parts => Array.ConvertAll(parts, part => part with { Source = null }))]).LacksOf(earlier)
+            .Where(lack => lack is { Part.Kind: PartKind.Member, Successor: null });
 
     private static bool IsRead(PartKind kind) => kind is not (PartKind.Unread or PartKind.Computed);
 
@@ -158,7 +169,7 @@ internal sealed record Shape(int Version, bool IgnoresCase, ShapePart[][] Types)
                 : same is not null ? same.Number == old.Number
                 : added.Exists(part => part.Number == old.Number);
             if (!isKept)
-                lacks.Add(new(place, old, IsHarmlessIfUnused: old.Kind == PartKind.Name && added.Count == 0));
+                lacks.Add(new(place, old, IsHarmlessIfUnused: old.Kind is PartKind.Name or PartKind.Table && added.Count == 0));
             else if (same?.Kind == PartKind.Computed && Array.Find(newParts, IsNeverStored) is { } successor)
                 lacks.Add(new(place, old) { Successor = successor });
             else if (old.Type is { } oldType && same?.Type is { } newType)

@@ -5,7 +5,7 @@ using ClusterActors.Rooms.Json;
 
 namespace ClusterActors.Rooms.Records;
 
-/// <summary>The shapes that one state, call, job input or class of entries has had.</summary>
+/// <summary>The shapes that one state, table, call, job input or class of entries has had.</summary>
 /// <param name="Shapes">The shapes, oldest first. Each reads what the one before it has written, or the change was declared or accepted.</param>
 /// <param name="Running">The index of the shape that has started last. It is not the newest after a rollback.</param>
 /// <param name="Retired">The <see cref="Shape.Loose"/> names of the members that have been given up.</param>
@@ -41,7 +41,7 @@ internal sealed record ShapeHistory(ImmutableList<Shape> Shapes, int Running, Im
     /// <summary>Returns the history in which the members among some lacks are given up.</summary>
     public ShapeHistory Retiring(IEnumerable<Lack> lacks)
     {
-        var all = Retired.Union(lacks.Where(lack => lack.Part.Kind == PartKind.Member).Select(lack => Shape.Loose(lack.Part.Name)));
+        var all = Retired.Union(lacks.Where(lack => lack.Part.Kind is PartKind.Member or PartKind.Table).Select(lack => Shape.Loose(lack.Part.Name)));
         return all.Count > Retired.Count ? this with { Retired = all } : this;
     }
 
@@ -56,6 +56,7 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
     public const string Type = "~shape";
 
     public const string State = "state";
+    public const string Tables = "set of tables";
     public const string Table = "table ";
     public const string Call = "call ";
     public const string Job = "job ";
@@ -104,6 +105,12 @@ internal sealed record ShapeRecord(ImmutableDictionary<string, ShapeHistory> Sub
     /// <summary>Lists what a new shape of a subject lacks.</summary>
     public IEnumerable<Lack> LacksOf(string subject, Shape shape) =>
         Forgotten.Contains(HashOf(subject, shape)) ? [] : Subjects.GetValueOrDefault(subject)?.LacksOf(shape) ?? [];
+
+    /// <summary>Lists the members that a new shape of a subject reads only if a migration or a naming policy finds them.</summary>
+    public IEnumerable<Lack> DoubtsOf(string subject, Shape shape) =>
+        Subjects.GetValueOrDefault(subject) is { } history && !history.Knows(shape) && !Forgotten.Contains(HashOf(subject, shape))
+            ? history.Shapes.Skip(history.Running).SelectMany(shape.NamesLostFrom).DistinctBy(lack => lack.Path).Except(history.LacksOf(shape))
+            : [];
 
     /// <summary>Returns the record in which all shapes are <see cref="Forgotten"/>.</summary>
     public ShapeRecord Forgetting()

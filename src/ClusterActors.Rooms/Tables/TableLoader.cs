@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ClusterActors.Rooms.Context;
+using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
@@ -87,15 +88,22 @@ internal sealed class TableLoader(RoomContext context, LoadResult room, Immutabl
         if (context.Node.Shapes is not { } shapes)
             return;
         var roomType = room.Storage.Key.Type;
+        var unknown = room.Record.Tables.Sizes.Keys.Except(formats.Select(format => format.Table));
+        await RequireExplainedAsync(ShapeRecord.Tables, unknown.Select(name => new Lack(name, new(PartKind.Table, name)))).ConfigureAwait(false);
         foreach (var lacks in _lacks.GroupBy(lack => lack.Key.Table, lack => lack.Value))
         {
             var subject = ShapeRecord.Table + formats[lacks.Key].Table;
-            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
-            if (await shapes.ProblemOfAsync(roomType, subject, [.. lacks], timeout.Token).ConfigureAwait(false) is { } problem)
-                throw new InvalidDataException(problem);
+            await RequireExplainedAsync(subject, lacks).ConfigureAwait(false);
             var retired = shapes.RetiredOf(roomType, subject);
             foreach (var (key, layout) in _layouts.Where(row => row.Key.Item1 == lacks.Key).ToList())
                 _layouts[key] = layout with { Retired = retired };
+        }
+
+        async Task RequireExplainedAsync(string subject, IEnumerable<Lack> lacks)
+        {
+            using var timeout = context.Clock.NewTimeout(context.Options.CurrentCallTimeout);
+            if (await shapes.ProblemOfAsync(roomType, subject, [.. lacks], timeout.Token).ConfigureAwait(false) is { } problem)
+                throw new InvalidDataException(problem);
         }
     }
 }

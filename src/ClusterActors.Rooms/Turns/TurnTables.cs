@@ -13,6 +13,7 @@ namespace ClusterActors.Rooms.Turns;
 internal sealed class TurnTables(RoomContext context, RoomTurn turn, ImmutableArray<RowFormat> formats) : ITurnTables
 {
     private readonly Lock _lock = new();
+    private readonly MovedRows? _moves = turn.LoadedTables.Layouts.IsEmpty ? null : new();
     private volatile LoadedTables _tables = turn.LoadedTables;
     private SortedSet<StoredRow>? _changes;
 
@@ -30,7 +31,6 @@ internal sealed class TurnTables(RoomContext context, RoomTurn turn, ImmutableAr
     public void Put(int table, string key, object row)
     {
         turn.CheckMayChange();
-        var format = formats[table];
         if (!RoomNames.IsId(key))
         {
             throw new ArgumentException(
@@ -38,6 +38,57 @@ internal sealed class TurnTables(RoomContext context, RoomTurn turn, ImmutableAr
         }
 
         var layout = _tables.Layouts.GetValueOrDefault((table, key));
+        if (_moves is not null && Rows[table].Find(key) is null)
+        {
+            lock (_lock)
+                layout = _moves.NoteAdded(formats[table].IdentityOf(row), table, key);
+        }
+
+        Put(table, key, row, layout);
+    }
+
+    public bool Remove(int table, string key)
+    {
+        turn.CheckMayChange();
+        lock (_lock)
+        {
+            if (Rows[table].Find(key) is null)
+                return false;
+            NoteRemoval(table, key);
+            Change(table, Rows[table].Without(key), _tables.Layouts.Remove((table, key)), StoredRow.Removal(formats[table].Table, key));
+            return true;
+        }
+    }
+
+    public void Clear(int table)
+    {
+        turn.CheckMayChange();
+        lock (_lock)
+        {
+            if (Rows[table].Count == 0)
+                return;
+            foreach (var (_, key) in _tables.Layouts.Keys.Where(row => row.Table == table))
+                NoteRemoval(table, key);
+            var layouts = _tables.Layouts.RemoveRange(_tables.Layouts.Keys.Where(row => row.Table == table));
+            Change(table, RowTree.Empty, layouts, StoredRow.Clearing(formats[table].Table));
+        }
+    }
+
+    /// <summary>Returns the rows after the turn, and a log with its changes. A flush or a merge can change that log during the turn.</summary>
+    public (LoadedTables Tables, TableLog Log) Change(TableLog log)
+    {
+        lock (_lock)
+        {
+            if (_changes is not { Count: > 0 })
+                return (turn.LoadedTables, log);
+            var sizes = Rows.Select((rows, table) => KeyValuePair.Create(formats[table].Table, new TableSize(rows.Count, rows.Bytes)));
+            return (_tables, log.WithChanged(_changes, sizes));
+        }
+    }
+
+    private void Put(int table, string key, object row, StateLayout? layout)
+    {
+        var format = formats[table];
         var json = format.Write(row, layout);
         if (json.Length > StoredRow.MaxJsonBytes)
         {
@@ -53,39 +104,16 @@ internal sealed class TurnTables(RoomContext context, RoomTurn turn, ImmutableAr
         }
     }
 
-    public bool Remove(int table, string key)
+    /// <summary>Passes the unknown members of a row that is about to go to its copy under another key, if the turn has added one.</summary>
+    private void NoteRemoval(int table, string key)
     {
-        turn.CheckMayChange();
-        lock (_lock)
+        if (_moves is null || _tables.Layouts.GetValueOrDefault((table, key)) is not { Json: not null } layout || Rows[table].Find(key) is not { } row)
+            return;
+        var identity = formats[table].IdentityOf(row.Value);
+        if (_moves.NoteRemoved(identity, layout) is var (target, newKey) && Rows[target].Find(newKey) is { } copy
+            && identity.Equals(formats[target].IdentityOf(copy.Value)))
         {
-            if (Rows[table].Find(key) is null)
-                return false;
-            Change(table, Rows[table].Without(key), _tables.Layouts.Remove((table, key)), StoredRow.Removal(formats[table].Table, key));
-            return true;
-        }
-    }
-
-    public void Clear(int table)
-    {
-        turn.CheckMayChange();
-        lock (_lock)
-        {
-            if (Rows[table].Count == 0)
-                return;
-            var layouts = _tables.Layouts.RemoveRange(_tables.Layouts.Keys.Where(row => row.Table == table));
-            Change(table, RowTree.Empty, layouts, StoredRow.Clearing(formats[table].Table));
-        }
-    }
-
-    /// <summary>Returns the rows after the turn, and a log with its changes. A flush or a merge can change that log during the turn.</summary>
-    public (LoadedTables Tables, TableLog Log) Change(TableLog log)
-    {
-        lock (_lock)
-        {
-            if (_changes is not { Count: > 0 })
-                return (turn.LoadedTables, log);
-            var sizes = Rows.Select((rows, table) => KeyValuePair.Create(formats[table].Table, new TableSize(rows.Count, rows.Bytes)));
-            return (_tables, log.WithChanged(_changes, sizes));
+            Put(target, newKey, copy.Value, layout);
         }
     }
 

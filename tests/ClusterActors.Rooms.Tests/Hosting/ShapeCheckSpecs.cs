@@ -211,7 +211,7 @@ public sealed partial class ShapeCheckSpecs
         {
             await rooms.Runtime.Get<BillingRoom<SetCents>>(Key.Id).CallAsync(new SetCents(5));
             await Eventually.HoldsAsync(
-                async () => ShapeRecord.Parse((await _store.ReadAsync(Shapes, default))!.Json.Span)!.Subjects.Count == 4, () => "all are stored");
+                async () => ShapeRecord.Parse((await _store.ReadAsync(Shapes, default))!.Json.Span)!.Subjects.Count == 5, () => "all are stored");
         }
 
         // No test can have two classes of one name, so the earlier release's member is written into its shape.
