@@ -73,6 +73,8 @@
           href: develop/access.md
         - name: Views and live updates
           href: develop/views.md
+        - name: Tables
+          href: develop/tables.md
         - name: History
           href: develop/history.md
         - name: Alarms, timers and one-way calls
