@@ -22,10 +22,13 @@ internal sealed record FleetProblem(Severity Level, string Text, string? Node = 
     /// <summary>The local store that it concerns.</summary>
     public string? Store { get; init; }
 
+    /// <summary>The panel of the dashboard that has the details.</summary>
+    public string? Section { get; init; }
+
     public string Sentence => Node is null ? Text : $"{Node} {Text}";
 }
 
-/// <summary>Decides whether the servers, the leader and the data of a fleet are well, for <c>status</c>, the HTTP API and the dashboard. Pure.</summary>
+/// <summary>Decides whether the servers, the leader, the data and the application are well, for <c>status</c>, the HTTP API and the dashboard. Pure.</summary>
 /// <param name="Servers">Every server.</param>
 /// <param name="Voting">The number of voters that can vote now; null if the view has no voters.</param>
 /// <param name="Problems">The most severe first. At the same level, those of the whole fleet come first.</param>
@@ -40,7 +43,8 @@ internal sealed record FleetHealth(IReadOnlyList<FleetServer> Servers, int? Voti
     /// <param name="view">A manager's view of the servers.</param>
     /// <param name="data">The leader's view of the data, if there is one.</param>
     /// <param name="dataError">Why that view is missing.</param>
-    public static FleetHealth Of(ViewReply view, DataView? data = null, string? dataError = null)
+    /// <param name="application">The hubs, rooms, jobs and projections.</param>
+    public static FleetHealth Of(ViewReply view, DataView? data = null, string? dataError = null, ApplicationHealth? application = null)
     {
         var servers = FleetServers.Of(view, data);
         int? voting = view.Voters.Count == 0 ? null : view.Voters.Count(CanVote);
@@ -52,10 +56,17 @@ internal sealed record FleetHealth(IReadOnlyList<FleetServer> Servers, int? Voti
             problems.Insert(0, new(Severity.Error, $"Nothing can be stored yet: {founding}"));
         if (data is not null)
             problems = [.. problems, .. OfData(data, problems)];
+        problems.AddRange(application?.ProblemsOf(servers) ?? []);
         return new(servers, voting, [.. problems.OrderByDescending(problem => problem.Level).ThenBy(problem => problem.Node is not null)]);
     }
 
     public static bool HasLeader(ViewReply view) => !string.IsNullOrEmpty(view.Authority) || view.Holder is not null;
+
+    public static string Number(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+
+    public static string Count(long number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
+
+    public static string Duration(long ms) => ms < 120_000 ? Invariant($"{ms / 1000} s") : Invariant($"{ms / 60_000} min");
 
     private static bool CanVote(VoterView voter) => FleetServers.StateOf(voter) == ServerState.Up && voter is { Admitted: not false, Silent: not > 0 };
 
@@ -187,10 +198,4 @@ internal sealed record FleetHealth(IReadOnlyList<FleetServer> Servers, int? Voti
 
     private static string Names(string[] names) =>
         string.Join(", ", names.Take(MaxNames)) + (names.Length > MaxNames ? $" and {Number(names.Length - MaxNames)} more" : "");
-
-    private static string Number(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
-
-    private static string Count(int number, string noun) => $"{Number(number)} {noun}{(number == 1 ? "" : "s")}";
-
-    private static string Duration(long ms) => ms < 120_000 ? Invariant($"{ms / 1000} s") : Invariant($"{ms / 60_000} min");
 }

@@ -28,7 +28,7 @@ internal sealed record FleetJson(
     }
 }
 
-[Description("Whether the servers, the leader and the data are well.")]
+[Description("Whether the servers, the leader, the data, and the hubs, rooms, jobs and projections are well.")]
 internal sealed record HealthJson(
     [Description("well, warning or error: the level of the worst problem.")] string Level,
     [Description("The most severe first.")] FleetProblemJson[] Problems,
@@ -37,7 +37,7 @@ internal sealed record HealthJson(
 {
     public static HealthJson Of(FleetHealth health) => new(
         health.Level == Severity.Info ? "well" : WordOf(health.Level),
-        [.. health.Problems.Select(problem => new FleetProblemJson(WordOf(problem.Level), problem.Node, problem.Text))],
+        [.. health.Problems.Select(problem => new FleetProblemJson(WordOf(problem.Level), problem.Node, problem.Text, problem.Section))],
         [.. health.Servers.Select(ServerHealthJson.Of)],
         health.Voting);
 
@@ -47,7 +47,8 @@ internal sealed record HealthJson(
 internal sealed record FleetProblemJson(
     [Description("info, warning or error.")] string Level,
     [Description("The server that it concerns. It is the subject of the text.")] string? Node,
-    [Description("Human-readable.")] string Text);
+    [Description("Human-readable.")] string Text,
+    [Description("The panel of the dashboard that has the details: errors, hubs, rooms, jobs or projections.")] string? Section);
 
 internal sealed record ServerHealthJson(
     [Description("Its node id, or the address of a voter whose id is unknown.")] string Node,

@@ -1,6 +1,8 @@
 using ClusterActors.Client;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
 
 namespace ClusterActors.Node.Operator;
 
@@ -14,7 +16,10 @@ internal sealed record FleetStatus(ViewReply View)
     /// <summary>Why the leader's view is missing; otherwise null.</summary>
     public string? DataError { get; init; }
 
-    public FleetHealth Health => FleetHealth.Of(View, Data, DataError);
+    /// <summary>The hubs, rooms, jobs and projections; null if they were not requested.</summary>
+    public ApplicationHealth? Application { get; init; }
+
+    public FleetHealth Health => FleetHealth.Of(View, Data, DataError, Application);
 
     /// <summary>The partitions and local stores that accept no writes.</summary>
     public IReadOnlyList<StoreView> Unserved => [.. Data?.Stores.Where(store => !store.IsServed) ?? []];
@@ -29,10 +34,34 @@ internal sealed class FleetReader(OperatorCall call) : IAsyncDisposable
 {
     private readonly ManagerClient _leader = new(call.Client.Managers, call.Settings with { AuthorityWait = call.Settings.Timeout }, call.Console.Time);
 
+    // A worker that has just failed delays both requests about the application, so they run concurrently.
+    private readonly ManagerClient _activity = new(call.Client.Managers, call.Settings, call.Console.Time);
+
+    /// <summary>Whether to read all that the verdict needs, and not only the servers and the data.</summary>
+    public bool ReadsApplication { get; init; }
+
     /// <exception cref="FleetException">No manager returned its view.</exception>
     public async Task<FleetStatus> ReadAsync(int events, CancellationToken cancellation)
     {
         var status = new FleetStatus(await call.Client.ViewAsync(events, cancellation));
+        var data = WithDataAsync(status, cancellation);
+        if (!ReadsApplication || !ApplicationHealth.IsReportedIn(status.View))
+            return await data;
+        var application = ApplicationHealth.ReadAsync(
+            call.Client.RoomsAsync(new RoomsRequest(), cancellation), _activity.ActivityAsync(new ActivityRequest(WithDetails: false), cancellation));
+        await Task.WhenAll(data, application);
+        return await data with { Application = await application };
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _leader.DisposeAsync();
+        await _activity.DisposeAsync();
+    }
+
+    private async Task<FleetStatus> WithDataAsync(FleetStatus status, CancellationToken cancellation)
+    {
         if (!status.View.HasDataView)
             return status;
         if (string.IsNullOrEmpty(status.View.Authority))
@@ -46,7 +75,4 @@ internal sealed class FleetReader(OperatorCall call) : IAsyncDisposable
             return status with { DataError = failure.Message };
         }
     }
-
-    /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _leader.DisposeAsync();
 }

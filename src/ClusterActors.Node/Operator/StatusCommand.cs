@@ -25,7 +25,7 @@ internal static class StatusCommand
         var command = new Command("status", "Show the state and load of every server.");
         _ = command.Runs(console, async call =>
         {
-            await using var reader = new FleetReader(call);
+            await using var reader = new FleetReader(call) { ReadsApplication = true };
             var (json, newest) = (call.IsJson, call.Get(events));
             if (call.Get(watch))
                 await new StatusWatch(reader, console, status => Table(status, console), Json) { Events = newest }.RunAsync(json, call.Cancellation);

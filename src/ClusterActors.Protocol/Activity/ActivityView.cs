@@ -99,10 +99,15 @@ internal sealed record ProjectionActivity(
     [Description("The room type and the name of the class.")] string Name,
     [Description("The rooms that wait for their delivery. Two workers can count the same room.")] int Pending,
     [Description("The age of the oldest change that is not delivered, in milliseconds.")] long LagMs,
-    [Description("The rooms that have failed in a batch of their own. Two workers can count the same room.")] int Failing)
+    [Description("The rooms that have failed in a batch of their own. Two workers can count the same room.")] int Failing,
+    [Description("Whether all existing rooms are being delivered. The other figures do not include those that wait for that.")] bool IsRebuilding = false)
 {
-    public static ProjectionActivity Sum(IGrouping<string, ProjectionActivity> reports) =>
-        new(reports.Key, reports.Sum(report => report.Pending), reports.Max(report => report.LagMs), reports.Sum(report => report.Failing));
+    public static ProjectionActivity Sum(IGrouping<string, ProjectionActivity> reports) => new(
+        reports.Key,
+        reports.Sum(report => report.Pending),
+        reports.Max(report => report.LagMs),
+        reports.Sum(report => report.Failing),
+        reports.Any(report => report.IsRebuilding));
 }
 
 /// <summary>The HTTP API returns it as it is.</summary>

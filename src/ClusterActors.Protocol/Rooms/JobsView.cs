@@ -73,3 +73,8 @@ internal sealed record SetAsideFigures(
     [Description("Its jobs that are set aside.")] int Jobs,
     [Description("Its one-way calls that are set aside.")] int Calls,
     [Description("Its alarms that are set aside.")] int Alarms);
+
+/// <summary>The fleet's jobs that wait for another attempt after a failure.</summary>
+/// <param name="Types">Their number in each room type that has any.</param>
+/// <param name="IsPartial">Whether so many rooms have jobs that only some of them were read.</param>
+internal sealed record FailingJobs(Dictionary<string, int> Types, bool IsPartial);

@@ -44,6 +44,10 @@ internal sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyLis
     [JsonInclude]
     internal SetAsideFigures[]? SetAside { get; set; }
 
+    /// <summary>The jobs that wait for another attempt after a failure, if the request names no room; otherwise null.</summary>
+    [JsonInclude]
+    internal FailingJobs? Failing { get; set; }
+
     /// <summary>The types of stored rooms that no worker has, if the request names no room and all workers have replied; otherwise null.</summary>
     [JsonInclude]
     internal string[]? UnregisteredTypes { get; set; }
@@ -74,6 +78,7 @@ internal sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyLis
             Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
             Schedules = views.Select(view => view.Schedules).FirstOrDefault(schedules => schedules is not null),
             SetAside = views.Select(view => view.SetAside).FirstOrDefault(figures => figures is not null),
+            Failing = views.Select(view => view.Failing).FirstOrDefault(jobs => jobs is not null),
             UnregisteredTypes = missing is [] ? unregistered?.Except(registered).ToArray() : null,
         };
     }

@@ -41,7 +41,7 @@ internal static class PeriodicWork
         yield return keepScanners with { Interval = OutOfTurnInterval, FirstDelay = OutOfTurnInterval, OnlyIf = () => !runtime.Context.KeepsScanners };
 
         yield return Delayed("stop idle rooms", runtime.Options.IdleTimeout / 4, () => SubscribedRooms.StopIdleAsync(runtime.Context));
-        var census = Delayed("count set-aside work", SetAsideCensus.Interval, runtime.Operations.SetAside.RefreshAsync);
+        var census = Delayed("count set-aside work", WorkCensus.Interval, runtime.Operations.SetAside.RefreshAsync);
         yield return census with { OnlyIf = () => runtime.Context.KeepsScanners };
         if (runtime.Types.All.Any(type => type.IsStartedBySubscribers))
             yield return Delayed("start subscribed rooms", SubscribedRooms.StartInterval, () => SubscribedRooms.StartAllAsync(runtime.Context));

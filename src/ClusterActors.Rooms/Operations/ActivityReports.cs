@@ -36,7 +36,7 @@ internal sealed class ActivityReports(string node, HubMetrics hubs, RoomFeatures
     private static ProjectionActivity Describe(Projection projection)
     {
         var backlog = projection.Backlog;
-        return new ProjectionActivity(projection.Name, backlog.Pending, (long)backlog.Lag.TotalMilliseconds, backlog.Failing);
+        return new ProjectionActivity(projection.Name, backlog.Pending, (long)backlog.Lag.TotalMilliseconds, backlog.Failing, projection.Keeper.IsRebuilding);
     }
 
     private BusyRoom[] BusiestRooms()

@@ -23,6 +23,7 @@ internal static class JobOperations
             return await ListAsync(operations, request, timeout.Token).ConfigureAwait(false);
         var view = await ObeyAsync(operations, order, request, timeout.Token).ConfigureAwait(false);
         operations.SetAside.Expire();
+        operations.Failing.Expire();
         operations.Context.MonitorOrNull?.Ordered(request, view);
         return view;
     }

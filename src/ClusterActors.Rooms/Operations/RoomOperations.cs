@@ -1,4 +1,5 @@
 using System.Text;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Features;
 using ClusterActors.Rooms.Records;
@@ -23,7 +24,9 @@ internal sealed class RoomOperations(RoomFeatures features)
 
     public RoomContext Context => features.Context;
 
-    public SetAsideCensus SetAside { get; } = new(features.Context);
+    public WorkCensus<SetAsideFigures[]> SetAside { get; } = new(features.Context, WorkCensus.CountSetAsideAsync);
+
+    public WorkCensus<FailingJobs> Failing { get; } = new(features.Context, WorkCensus.CountFailingAsync);
 
     public UnregisteredTypes Unregistered { get; } = new(features.Context);
 

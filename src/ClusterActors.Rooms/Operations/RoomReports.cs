@@ -62,6 +62,7 @@ internal static class RoomReports
                 : null,
             SetAside = readsStore && request.Type is null ? await operations.SetAside.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
             UnregisteredTypes = readsStore && request.Type is null ? await operations.Unregistered.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
+            Failing = readsStore && request.Type is null ? await operations.Failing.ReadAsync(timeout.Token).ConfigureAwait(false) : null,
         };
     }
 

@@ -29,6 +29,9 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
     /// <inheritdoc cref="PassRunner.Problem"/>
     public string? PassProblem => _passes.Problem;
 
+    /// <summary>Whether the stored pass had not ended when this worker last read it, which it does every second.</summary>
+    public bool IsRebuilding { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
     private IRoomStore Store => context.Node.Store;
 
     private ParallelOptions Limit => new() { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = projection.Stopped };
@@ -92,6 +95,7 @@ internal sealed class ProjectionKeeper(RoomContext context, Projection projectio
         var read = projection.With((_, ledger) => ledger.BeginRead());
         using var timeout = projection.NewTimeout();
         var pass = await ProjectionPass.ReadAsync(Store, projection.Name, timeout.Token).ConfigureAwait(false);
+        IsRebuilding = pass is { EndedAt: null };
         var removable = projection.With((queue, ledger) =>
         {
             ledger.EndRead(read, pass?.Version ?? 0);

@@ -225,7 +225,7 @@ internal sealed class RoomMonitor : IDisposable
     }
 
     public void CensusFailed(Exception failure) => _throttle.Log(
-        _log, LogLevel.WarningLevel, "rooms count set aside", "Cannot count the work that is set aside, which is tried again: {Problem}", failure.Message);
+        _log, LogLevel.WarningLevel, "rooms count work", "Cannot count the failing or set-aside work, which is tried again: {Problem}", failure.Message);
 
     public void TypeSearchFailed(Exception failure) => _throttle.Log(
         _log, LogLevel.WarningLevel, "rooms list types", "Cannot look for stored rooms of unknown types, which is tried again: {Problem}", failure.Message);

@@ -17,7 +17,7 @@ internal sealed class ActivityEndpoint(ManagerPool managers, NodeContext? node)
         new("getActivity", "Returns the recent calls of hubs and rooms, and the latest errors. Room ids and error texts require operator access."),
         async context => ActivityJson.Of(await AskAsync(new ActivityRequest(Guard.UserOf(context).MayCommand), context.RequestAborted)));
 
-    private async Task<ActivityView> AskAsync(ActivityRequest request, CancellationToken cancellation)
+    public async Task<ActivityView> AskAsync(ActivityRequest request, CancellationToken cancellation)
     {
         if (node is { Settings: { JoinsAkkaCluster: false, RunsWorker: true } or { ClustersSwitch: false } })
             return OfThisNode(request);

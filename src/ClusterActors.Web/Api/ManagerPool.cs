@@ -7,8 +7,10 @@ using ClusterActors.Core;
 using ClusterActors.Core.Hosting;
 using ClusterActors.Gateway.Links;
 using ClusterActors.Protocol.Access;
+using ClusterActors.Protocol.Activity;
 using ClusterActors.Protocol.Inventory;
 using ClusterActors.Protocol.Messages;
+using ClusterActors.Protocol.Rooms;
 using ClusterActors.Worker.Metrics;
 
 namespace ClusterActors.Web.Api;
@@ -23,10 +25,11 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     private const int MaxClients = 8;
     private const int MaxManagers = 16;
 
-    private static readonly TimeSpan DataWait = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan HealthWait = TimeSpan.FromSeconds(1.5);
 
     private readonly SemaphoreSlim _free = new(MaxClients);
     private readonly ConcurrentBag<ManagerClient> _idle = [];
+    private readonly SharedRequest<ApplicationHealth> _application = new(time, (pool, stop) => pool.ReadApplicationAsync(stop));
     private ImmutableArray<ServerAddress> _managers = [.. managers];
     private PushRelay? _relay;
 
@@ -37,6 +40,9 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>The key for links to workers, which need not know the operator secret. <see langword="null"/> outside a node.</summary>
     private AccessKey? NodeKey { get; init; }
 
+    /// <summary>The node that serves the dashboard, if it runs in one.</summary>
+    private NodeContext? Node { get; init; }
+
     /// <summary>Creates a pool for the managers that a node knows. The node itself comes first if it is a manager.</summary>
     public static ManagerPool Of(NodeContext node)
     {
@@ -45,6 +51,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         {
             return new ManagerPool([], new ClientSettings(), time)
             {
+                Node = node,
                 Standalone = node.System.StartVital(StandaloneViewActor.Props(node, MachineSampler.Create(time))),
                 AddOwnStore = view => StandalonePartitions.AddTo(view, node),
             };
@@ -63,6 +70,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
             },
             time)
         {
+            Node = node,
             NodeKey = access.KeyOf(settings.Node),
         };
     }
@@ -70,7 +78,7 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     /// <summary>The <see cref="StandaloneViewActor"/> that stands in for a manager. <see langword="null"/> in a fleet.</summary>
     public IActorRef? Standalone { get; private init; }
 
-    public SharedDataRequest Data { get; } = new(time);
+    public SharedRequest<DataView> Data { get; } = new(time, (pool, stop) => pool.AskAsync(client => client.DataAsync(stop), stop));
 
     /// <summary>Adds the fleet store of a standalone server to a view. In a fleet it adds nothing.</summary>
     public Func<DataView, DataView> AddOwnStore { get; init; } = view => view;
@@ -82,13 +90,17 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
         ? StandaloneViewActor.ViewAsync(server, cancellation)
         : AskAsync(client => client.ViewAsync(events, cancellation), cancellation);
 
-    /// <summary>Judges a view together with the state of the data. It does not wait for an election or a frozen leader.</summary>
+    /// <summary>Judges a view together with the data and the application. It does not wait for an election or a frozen server.</summary>
     public async Task<FleetHealth> HealthAsync(ViewReply view, CancellationToken cancellation)
     {
-        if (!view.HasDataView)
-            return FleetHealth.Of(view, Standalone is null ? null : AddOwnStore(ReportedData.Of(view)));
-        var reply = await Data.RecentAsync(this, FleetHealth.HasLeader(view) ? DataWait : TimeSpan.Zero, cancellation).ConfigureAwait(false);
-        return FleetHealth.Of(view, reply?.View, reply is null ? "the leader is not responding" : reply.Failure?.Message);
+        var data = view.HasDataView ? Data.RecentAsync(this, FleetHealth.HasLeader(view) ? HealthWait : TimeSpan.Zero, cancellation) : null;
+        var application = !ApplicationHealth.IsReportedIn(view)
+            ? null
+            : (await _application.RecentAsync(this, HealthWait, cancellation).ConfigureAwait(false))?.View ?? new(null, null, "the fleet is not responding");
+        if (data is null)
+            return FleetHealth.Of(view, Standalone is null ? null : AddOwnStore(ReportedData.Of(view)), dataError: null, application);
+        var reply = await data.ConfigureAwait(false);
+        return FleetHealth.Of(view, reply?.View, reply is null ? "the leader is not responding" : reply.Failure?.Message, application);
     }
 
     public async Task<T> AskAsync<T>(Func<ManagerClient, Task<T>> ask, CancellationToken cancellation)
@@ -132,11 +144,16 @@ internal sealed class ManagerPool(IReadOnlyList<ServerAddress> managers, ClientS
     public async ValueTask DisposeAsync()
     {
         await Data.DisposeAsync().ConfigureAwait(false);
+        await _application.DisposeAsync().ConfigureAwait(false);
         while (_idle.TryTake(out var client))
             await client.DisposeAsync().ConfigureAwait(false);
         _relay?.Dispose();
         _free.Dispose();
     }
+
+    private Task<ApplicationHealth> ReadApplicationAsync(CancellationToken stop) => ApplicationHealth.ReadAsync(
+        RoomsEndpoint.AskAsync(new RoomRequests(this, Node), Node?.Settings.Node, new RoomsRequest(), stop),
+        new ActivityEndpoint(this, Node).AskAsync(new ActivityRequest(WithDetails: false), stop));
 }
 
 internal sealed class NoFleetException() : FleetException("This server is standalone (clustersSwitch 0), so it has no manager to handle the request.");

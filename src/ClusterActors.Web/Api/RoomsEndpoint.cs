@@ -71,7 +71,7 @@ internal static class RoomsEndpoint
             AskAsync(requests, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
     }
 
-    private static Task<RoomsView> AskAsync(RoomRequests requests, string? node, RoomsRequest request, CancellationToken cancellation) => requests.SendAsync(
+    public static Task<RoomsView> AskAsync(RoomRequests requests, string? node, RoomsRequest request, CancellationToken cancellation) => requests.SendAsync(
         request.WhyNot(),
         client => client.RoomsAsync(request, cancellation),
         rooms => rooms is null ? Task.FromResult(RoomsView.Empty) : RoomReports.OfAsync(rooms, node!, hasLease: true, request, readsStore: true),

@@ -33,6 +33,12 @@ public sealed class ApplicationPageSpecs
             rooms.Any(room => room.State > 100) ? throw new OverflowException("The column is too small.") : Task.CompletedTask;
     }
 
+    /// <summary>Holds each delivery while a test has closed it.</summary>
+    public sealed class HeldRows(TaskCompletionSource[] gate) : IRoomProjection<int>
+    {
+        public Task ApplyAsync(IReadOnlyList<SavedRoom<int>> rooms, CancellationToken cancel) => gate[0].Task.WaitAsync(cancel);
+    }
+
     public sealed class LotHub(IRooms rooms) : Hub
     {
         public Task Bid(string lot, int amount) => rooms.Get<LotRoom>(lot).CallAsync(new Offer(amount));
@@ -71,6 +77,31 @@ public sealed class ApplicationPageSpecs
         await hub.InvokeAsync("Bid", "piano", 500);
         await ShowsAsync(page, ".summary", "fails for 1 room");
         await ShowsAsync(page, ".projections .held", "piano");
+    }
+
+    [SkippableFact]
+    public async Task A_projection_is_not_up_to_date_while_it_is_rebuilt()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        TaskCompletionSource[] gate = [new()];
+        gate[0].SetResult();
+        await using var app = new WebApp(services => services.AddSingleton(gate).AddRoomProjection<LotRoom, HeldRows>().AddClusterActors(), "Development");
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await app.Get<IRooms>().Get<LotRoom>("lamp").CallAsync(new Offer(5));
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"{app.Client.BaseAddress}fleet/");
+        await ShowsAsync(page, ".projections", "Rebuilt");
+        await ShowsAsync(page, ".projections .state", "up to date");
+
+        gate[0] = new();
+        await page.RunAsync("window.confirm = () => true");
+        await page.PressAsync(".projections button", "Rebuild");
+
+        await ShowsAsync(page, ".projections .state", "rebuilding");
+        await ShowsAsync(page, ".summary", "The projection lot/HeldRows is being rebuilt");
+        gate[0].SetResult();
+        await ShowsAsync(page, ".projections .state", "up to date");
     }
 
     private static Task ShowsAsync(BrowserTab page, string selector, string text) =>

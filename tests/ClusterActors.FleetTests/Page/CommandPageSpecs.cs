@@ -41,7 +41,7 @@ public sealed class CommandPageSpecs
         await page.PressAsync(".servers .name", "first");
         await page.PressAsync(".actions button", "Send data");
         await page.EnterAsync("dialog label:nth-child(2) select", "keys");
-        await page.EnterAsync("dialog input", "007,008");
+        await page.EnterAsync("dialog input", "007, 008,");
         await page.ShowsAsync("dialog code", "exchange first second --keys");
         await page.PressAsync("dialog .first", "Send");
         await page.PressAsync("dialog .danger", "Yes");
@@ -59,6 +59,69 @@ public sealed class CommandPageSpecs
         await page.ShowsAsync("dialog .notice", "drain the server first");
         await page.EnterAsync("dialog select", "open-port");
         await page.HoldsAsync("document.querySelector('dialog .notice') === null");
+    }
+
+    [SkippableFact]
+    public async Task A_check_of_the_data_shows_what_it_has_found_and_a_killed_worker_serves_nothing()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        var http = FreePort.Next();
+        string[] data = ["worker.handler=data", "store.reserve=0"];
+        await using var manager = await NodeProcess.RunManagerAsync($"http.port={http}");
+        await using var first = await NodeProcess.RunWorkerAsync("first", [manager.ClusterPort], data);
+        await using var second = await NodeProcess.RunWorkerAsync("second", [manager.ClusterPort], data);
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"http://127.0.0.1:{http}/");
+        await page.PressAsync(".servers .name", "first");
+        await page.ShowsAsync(".servers .details", "own store: serving, replicas on second");
+
+        await page.PressAsync(".actions button", "Check data");
+        await page.PressAsync("dialog .first", "Check data");
+        await page.ShowsAsync("dialog .notice", "Found no difference on second.");
+
+        first.Send(Signal.Kill);
+        await page.ShowsAsync(".servers .server", "cannot be reached");
+        Assert.DoesNotContain("serving", await page.RunAsync("document.querySelector('.servers .details').textContent"), StringComparison.Ordinal);
+    }
+
+    [SkippableFact]
+    public async Task A_command_whose_reply_is_lost_runs_once_and_a_failed_search_counts_nothing()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        await using var app = new WebApp(services => services.AddSignalR().AddClusterActors(), "Development", [.. WebApp.Fleet(1)[0], "worker:threads=2"]);
+        app.App.MapHub<QuietHub>("/quiet");
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"{app.Client.BaseAddress}fleet/");
+        await page.ShowsAsync(".summary", "All is well");
+        await page.PressAsync(".servers .name", "app");
+
+        await page.PressAsync(".actions button", "Worker threads");
+        await page.LoseRepliesAsync("commands");
+        await page.PressAsync("dialog .first", "Add");
+        await page.ShowsAsync("dialog .notice", "not responding");
+        await page.LoseRepliesAsync("clients");
+        await page.PressAsync("dialog .first", "Add");
+        await page.ShowsAsync("dialog .notice", "changed from 2 to 3");
+        await page.PressAsync("dialog .first", "Add");
+        await page.ShowsAsync("dialog .notice", "changed from 3 to 4");
+        await page.PressAsync("dialog button", "Close");
+
+        await page.PressAsync(".actions button", "Clients");
+        await page.ShowsAsync("dialog .notice", "app-0: The dashboard server is not responding");
+        Assert.DoesNotContain("0 clients", await page.RunAsync("document.querySelector('dialog').textContent"), StringComparison.Ordinal);
+        await page.PressAsync("dialog button", "Done");
+
+        await using var hub = new HubConnectionBuilder().WithUrl($"{app.Client.BaseAddress}quiet").Build();
+        await hub.StartAsync();
+        await page.ShowsAsync(".totals", "Connections1 of");
+        await page.PressAsync(".actions button", "Drain");
+        await page.ShowsAsync("dialog", "hub clients are disconnected");
+        await page.PressAsync("dialog .first", "Drain");
+        await page.ShowsAsync("dialog .notice", "The other workers do not have room");
+        await page.PressAsync("dialog .danger", "Yes");
+        await Eventually.EqualsAsync(HubConnectionState.Disconnected, () => hub.State, "the client");
     }
 
     [SkippableTheory]

@@ -22,6 +22,11 @@ internal static class DashboardTab
         $"[...document.querySelectorAll('{selector}')].some(button => "
         + "[button.dispatchEvent(new MouseEvent('click', { detail: 2, bubbles: true, cancelable: true }))])");
 
+    /// <summary>Lets the requests whose address contains a text reach the server, and then fail. It replaces an earlier call.</summary>
+    public static Task LoseRepliesAsync(this BrowserTab page, string part) => page.RunAsync(
+        "window.realFetch ??= fetch, window.fetch = (url, init) => "
+        + $"realFetch(url, init).then(reply => String(url).includes('{part}') ? Promise.reject(new TypeError('Failed to fetch')) : reply)");
+
     public static async Task SignInAsync(this BrowserTab page, string secret)
     {
         await page.EnterAsync("[name=secret]", secret);

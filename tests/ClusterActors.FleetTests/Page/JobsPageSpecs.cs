@@ -1,3 +1,4 @@
+using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Rooms;
 using ClusterActors.Web.Tests.Harness;
 
@@ -50,6 +51,31 @@ public sealed class JobsPageSpecs
 
         await page.HoldsAsync($"{States} === 'set aside'");
         await Eventually.EqualsAsync("billing mail", () => string.Join(' ', invoicing.Done.Order(StringComparer.Ordinal)), "the work that is done");
+    }
+
+    [SkippableFact]
+    public async Task The_page_and_status_both_report_a_job_that_pauses_after_a_failure_and_one_that_is_set_aside()
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var invoicing = new Invoicing();
+        var settings = WebApp.Fleet(1)[0];
+        await using var app = new WebApp(services => invoicing.AddTo(services).AddClusterActors(), "Development", settings);
+        app.App.MapClusterActorsDashboard("/fleet");
+        await app.StartAsync();
+        await using var browser = Browser.Start();
+        using var page = await browser.OpenAsync($"{app.Client.BaseAddress}fleet/");
+        await page.ShowsAsync(".summary", "All is well");
+
+        await Invoicing.StartWorkAsync(app.Get<IRooms>());
+
+        foreach (var problem in new[] { "1 job of invoice is failing", "1 job of invoice is set aside" })
+        {
+            await page.ShowsAsync(".summary", problem);
+            var captured = new CapturedConsole();
+            var console = new CapturedConsole { Console = captured.Console with { Time = TimeProvider.System } };
+            Assert.Equal(0, await console.RunAsync("status", "--json", "-m", settings[^1].Split('=')[1]));
+            Assert.Contains(problem, captured.Output, StringComparison.Ordinal);
+        }
     }
 
     private static string RowOf(string text) => $"[...document.querySelectorAll('.jobs tbody tr')].find(row => row.textContent.includes('{text}'))";

@@ -35,6 +35,10 @@ public sealed class SessionPageSpecs
         using var second = await browser.OpenAsync($"http://127.0.0.1:{http}/");
         await second.ShowsAsync(".events li", "leader");
 
+        await first.RunAsync("window.realFetch = fetch, window.fetch = (url, init) => init.method === 'DELETE' ? Promise.reject() : realFetch(url, init)");
+        await first.PressAsync(".top button", "Sign out");
+        await first.ShowsAsync("[role=alert]", "you may still be signed in");
+        await first.RunAsync("window.fetch = realFetch");
         await first.PressAsync(".top button", "Sign out");
         await HasEndedAsync(second);
         await first.HoldsAsync($"document.querySelector('.events li') === null && !document.body.textContent.includes('{Ended}')");

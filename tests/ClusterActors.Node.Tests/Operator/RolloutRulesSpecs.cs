@@ -21,7 +21,10 @@ public class RolloutRulesSpecs
 
     private static async Task<(int Code, CapturedConsole Console)> RunAsync(ViewReply view, string command, string restart = "")
     {
-        await using var manager = ScriptedServer.Start(connection => Managers.Reply(connection, Views.Wire(view)));
+        // Only status also asks about rooms, and on a second connection about their activity.
+        string[] outside = command == "status" ? ["action=2000&code=unreachable&msg=outside"] : [];
+        await using var manager = ScriptedServer.Start(
+            connection => Managers.Reply(connection, [Views.Wire(view), .. outside]), connection => Managers.Reply(connection, outside));
         var console = new CapturedConsole();
         return (await console.RunAsync($"{command} --manager {manager.Address} {restart}".TrimEnd().Split(' ')), console);
     }

@@ -1,11 +1,12 @@
 // The actions on a server. Each dialog also shows the equivalent command line.
 import { html, useEffect, useRef, useState } from "./lib/preact.js";
 import { get, post } from "./api.js";
+import { commandSender, serverPath } from "./commands.js";
 import { exchangeAction } from "./exchange.js";
 import { count, isLost, Level } from "./fleet.js";
+import { scrubAction } from "./scrub.js";
 
-const path = (node, rest) => `servers/${encodeURIComponent(node)}/${rest}`;
-const sendCommand = (node, command) => post(path(node, "commands"), command);
+const useCommands = () => useState(() => commandSender(post))[0];
 const quoted = text => /^[\w.:@%+/-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 const integerField = (name, title, value, max = 65535) => ({ name, title, type: "number", min: 1, max, step: 1, value, required: true });
 
@@ -15,6 +16,10 @@ const secondsField = integerField("over", "Seconds", 60, 604800);
 const roomBeside = (server, rows) => rows.filter(other => other.isWorker && other.state === "up" && other !== server)
   .reduce((room, other) => room + (other.maxClientCount ?? Infinity) - other.clientCount, 0);
 
+const lacksRoom = (server, rows) => roomBeside(server, rows) < server?.clientCount && "The other workers do not have room for these clients.";
+
+const hubsOnDrain = "Its hub clients are disconnected and told to reconnect, unless you have turned MoveClientsOnDrain off.";
+
 // The number of workers that a search asks at the same time.
 const searchBatch = 4;
 
@@ -22,49 +27,52 @@ const searchBatch = 4;
 const actions = [
   {
     name: "drain", title: "Drain", applies: server => server.stateText !== "draining",
-    explain: "Stops sending new clients to this server. Existing clients stay connected.",
-    line: node => `drain ${node}`, send: node => sendCommand(node, { command: "drain" }),
+    explain: server => server?.isApplication
+      ? `This instance refuses new hub connections. ${hubsOnDrain} Its rooms keep running.`
+      : `Stops sending new clients to this server. The clients of its handler stay connected. ${hubsOnDrain}`,
+    warning: (server, _, rows) => server?.isApplication && lacksRoom(server, rows),
+    line: node => `drain ${node}`, send: ({ node, sendCommand }) => sendCommand(node, { command: "drain" }),
   },
   {
     name: "move", title: "Move clients", applies: server => server.movable != null && server.clientCount > 0,
     explain: "Drains this server, and closes its clients gradually so that they reconnect to other workers.",
     fields: [secondsField],
-    warning: (server, _, rows) => roomBeside(server, rows) < server?.clientCount && "The other workers do not have room for these clients.",
-    line: (node, { over }) => `drain ${node} --over ${over}s`, send: (node, { over }) => sendCommand(node, { command: "drain", over: Number(over) }),
+    warning: (server, _, rows) => lacksRoom(server, rows),
+    line: (node, { over }) => `drain ${node} --over ${over}s`,
+    send: ({ node, values: { over }, sendCommand }) => sendCommand(node, { command: "drain", over: Number(over) }),
     describe: reply => `Moving ${count(Number(reply.after), "client")}.`,
   },
   {
     name: "undrain", title: "Undrain", applies: server => server.stateText === "draining",
     explain: "Sends new clients to this server again.",
-    line: node => `undrain ${node}`, send: node => sendCommand(node, { command: "undrain" }),
+    line: node => `undrain ${node}`, send: ({ node, sendCommand }) => sendCommand(node, { command: "undrain" }),
   },
   {
     name: "workers", title: "Worker threads", explain: "The threads that run your handler. A removed thread finishes its work first.",
     fields: [{ name: "what", title: "Action", options: [["add-workers", "add"], ["remove-workers", "remove"]] }, integerField("value", "Count", 1)],
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, count: Number(value) }),
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`,
+    send: ({ node, values: { what, value }, sendCommand }) => sendCommand(node, { command: what, count: Number(value) }),
   },
   {
     name: "reader-writers", title: "Event loops", explain: "The threads that read from and write to clients. The clients of a removed loop move to another one.",
     fields: [{ name: "what", title: "Action", options: [["add-reader-writers", "add"], ["remove-reader-writers", "remove"]] }, integerField("value", "Count", 1)],
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, count: Number(value) }),
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`,
+    send: ({ node, values: { what, value }, sendCommand }) => sendCommand(node, { command: what, count: Number(value) }),
   },
   {
     name: "ports", title: "Ports", applies: server => !server.isApplication,
     explain: "The ports that clients connect to. Closing a port keeps its existing connections.",
     fields: [{ name: "what", title: "Action", options: [["open-port", "open"], ["close-port", "close"]] }, integerField("value", "Port")],
     warning: (_, { what }) => what === "close-port" && "Clients that know only this port will not be able to connect.",
-    line: (node, { what, value }) => `command ${node} ${what} ${value}`, send: (node, { what, value }) => sendCommand(node, { command: what, port: Number(value) }),
+    line: (node, { what, value }) => `command ${node} ${what} ${value}`,
+    send: ({ node, values: { what, value }, sendCommand }) => sendCommand(node, { command: what, port: Number(value) }),
   },
-  {
-    name: "scrub", title: "Check data", applies: server => server.origins?.length > 0,
-    explain: "Compares the replicas with the primary and repairs them. Clients are not interrupted.",
-    line: node => `backup scrub ${node}`, send: node => sendCommand(node, { command: "scrub" }),
-  },
-  exchangeAction(sendCommand, quoted),
+  scrubAction,
+  exchangeAction(quoted),
   {
     name: "handover", title: "Make leader", isFor: server => server.role !== 1,
     explain: "Makes this server the leader of the fleet. Clients are not affected. With fewer than three voters, it still needs the vote of the old leader.",
-    line: node => `handover ${node}`, send: node => post("authority", { node }),
+    line: node => `handover ${node}`, send: ({ node }) => post("authority", { node }),
   },
 ];
 
@@ -76,7 +84,7 @@ const rebalance = {
   name: "rebalance", title: "Rebalance", explain: "Closes the surplus clients of the fullest workers gradually, so that they reconnect to the emptiest.",
   fields: [secondsField, integerField("within", "Allowed distance from a worker's share, in %", 10, 100)],
   line: (_, { over, within }) => `rebalance --over ${over}s --within ${within}%`,
-  send: (_, { over, within }) => post("rebalance", { over: Number(over), within: Number(within) }),
+  send: ({ values: { over, within } }) => post("rebalance", { over: Number(over), within: Number(within) }),
   describe: ({ balanced, shares }) => {
     const moves = shares.reduce((sum, worker) => sum + worker.move, 0);
     return balanced ? "The workers are already balanced." : moves > 0 ? `Moving ${count(moves, "client")}.`
@@ -111,6 +119,7 @@ function CommandForm({ action, node, rows, onEnd }) {
   const [isBusy, setIsBusy] = useState(false);
   const [isConfirming, setIsConfirming] = useState(false);
   const form = useRef();
+  const sendCommand = useCommands();
   const fields = fieldsFor(values);
   const server = rows.find(row => row.node === node);
   const warning = action.warning?.(server, values, rows);
@@ -138,7 +147,7 @@ function CommandForm({ action, node, rows, onEnd }) {
     setIsBusy(true);
     setIsConfirming(false);
     try {
-      const reply = await action.send(node, values, report);
+      const reply = await action.send({ node, values, sendCommand, report });
       setNotice({ level: action.level?.(reply) ?? Level.fact, text: (action.describe ?? describeResult)(reply, action, values) });
     } catch (error) {
       setNotice({ level: Level.trouble, text: error.message });
@@ -148,7 +157,7 @@ function CommandForm({ action, node, rows, onEnd }) {
   };
   return html`<form ref=${form} onSubmit=${send}>
     <h2 id="act">${action.title}${node && `: ${node}`}</h2>
-    <p>${action.explain}</p>
+    <p>${typeof action.explain === "function" ? action.explain(server) : action.explain}</p>
     ${fields && html`<div class="fields">${fields.map(field => html`<label>${field.title}${field.options
       ? html`<select value=${values[field.name]} onChange=${event => change(field.name, event.target.value)}>${field.options.map(([value, title]) => html`<option value=${value}>${title}</option>`)}</select>`
       : html`<input ...${field} title="" value=${values[field.name]} onInput=${event => change(field.name, event.target.value)}/>`}</label>`)}</div>`}
@@ -168,7 +177,7 @@ const describeResult = (reply, action) => {
 async function search(nodes, filter) {
   const found = { count: 0, more: false, clients: [], errors: [] };
   for (let first = 0; first < nodes.length; first += searchBatch) {
-    await Promise.all(nodes.slice(first, first + searchBatch).map(node => get(`${path(node, "clients")}?${filter}`).then(page => {
+    await Promise.all(nodes.slice(first, first + searchBatch).map(node => get(`${serverPath(node, "clients")}?${filter}`).then(page => {
       found.count += page.count;
       found.more ||= page.more;
       found.clients.push(...page.clients.map(client => ({ ...client, node })));
@@ -188,6 +197,7 @@ function Clients({ node, rows, isStandalone, onEnd }) {
   const [notice, setNotice] = useState();
   const [selected, setSelected] = useState();
   const form = useRef();
+  const sendCommand = useCommands();
   const find = async outcome => {
     const { address, user } = form.current.elements;
     address.value = withoutPort(address.value.trim());
@@ -200,7 +210,7 @@ function Clients({ node, rows, isStandalone, onEnd }) {
   };
   const close = async client => {
     try {
-      await post(path(client.node, "disconnect"), { client: client.id });
+      await sendCommand(client.node, { client: client.id }, "disconnect");
       const outcome = { level: Level.fact, text: `Disconnected ${client.user ?? client.address}.` };
       setNotice(outcome);
       setSelected();
@@ -217,7 +227,8 @@ function Clients({ node, rows, isStandalone, onEnd }) {
       <label>User<input name="user" placeholder="any"/></label>
       <button class="first">Find</button>
     </div>
-    ${found && html`<p class="quiet">${count(found.count, "client")}${found.more ? `, showing the newest ${found.clients.length}` : ""}</p>`}
+    ${found && (found.count > 0 || found.errors.length === 0)
+      && html`<p class="quiet">${found.errors.length > 0 && "At least "}${count(found.count, "client")}${found.more ? `, showing the newest ${found.clients.length}` : ""}</p>`}
     ${found?.clients.length > 0 && html`<div class="clients"><table>
       <thead><tr>${!node && html`<th>Worker</th>`}<th>Address</th><th>User</th><th></th></tr></thead>
       <tbody>${found.clients.map(client => html`<tr key=${`${client.node} ${client.id}`}>${!node && html`<td>${client.node}</td>`}<td>${client.address}</td><td>${client.user ?? "–"}</td>

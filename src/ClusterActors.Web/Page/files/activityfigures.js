@@ -1,5 +1,5 @@
-// Turns the reply of /api/v1/activity into rows, numbers and warnings. It uses no DOM.
-import { compareNames, count, duration, isLost, Level, number } from "./fleet.js";
+// Turns the reply of /api/v1/activity into rows and numbers. It uses no DOM.
+import { compareNames, duration, Level, number } from "./fleet.js";
 
 const minuteMs = 60000;
 const slowMs = 1000;
@@ -42,57 +42,6 @@ export const placeOf = ({ source, name, operation }) => source === "hub"
   ? { name: `${name}.${operation}`, remark: "hub" }
   : { name, remark: source === "caller" ? "call to a room" : `room, ${operations[operation] ?? operation}` };
 
-export const projectionState = ({ failing, lagMs, pending }) => failing > 0 ? { level: Level.warning, text: "failing" }
+export const projectionState = ({ failing, lagMs, pending, isRebuilding }) => failing > 0 ? { level: Level.warning, text: "failing" }
   : lagMs >= behindMs ? { level: Level.warning, text: "behind" }
-  : { level: Level.fact, text: pending > 0 ? "delivering" : "up to date" };
-
-/** Returns lines for the summary at the top of the page. Each can name the section that has the details. */
-export function activityTroubles(activity) {
-  if (!activity) return [];
-  const current = activity.errors.filter(isCurrent);
-  const withCause = (text, matches) => `${text} in the last minute${current.find(error => matches(error) && error.type)?.type.replace(/.+/, " ($&)") ?? ""}`;
-  const methods = hubMethods(activity);
-  return [
-    ...methods.filter(({ calls }) => calls.errors > 0).map(({ hub, name, title, calls }) => ({
-      level: levelOfCalls(calls),
-      section: "errors",
-      text: withCause(
-        `${title}: ${number.format(calls.errors)} of ${count(calls.count, "call")} failed`, error => error.source === "hub" && error.name === hub && error.operation === name),
-    })),
-    ...activity.rooms.filter(({ calls }) => calls.errors > 0).map(({ type, calls }) => ({
-      level: levelOfCalls(calls),
-      section: "errors",
-      text: withCause(`Rooms of ${type}: ${count(calls.errors, "error")}`, error => error.source === "room" && error.name === type),
-    })),
-    ...current.filter(error => error.source === "caller").map(({ name, type }) => ({
-      level: Level.warning, section: "errors", text: `Calls to rooms of ${name} failed in the last minute (${type})`,
-    })),
-    ...activity.projections.filter(projection => projectionState(projection).level > Level.fact).map(({ name, failing, lagMs }) => ({
-      level: Level.warning,
-      section: "projections",
-      text: `The projection ${name} is ${duration(lagMs)} behind${failing > 0 ? `, and fails for ${count(failing, "room")}` : ""}`,
-    })),
-    ...methods.filter(({ calls }) => isSlow(calls)).map(({ title, calls }) => slow(title, calls, "hubs")),
-    ...activity.rooms.filter(({ calls }) => isSlow(calls)).map(({ type, calls }) => slow(`rooms of ${type}`, calls, "rooms")),
-  ];
-}
-
-const slow = (name, calls, section) => ({ level: Level.fact, section, text: `The slowest calls to ${name} take ${latencyText(calls.p99Ms)}` });
-
-/**
- * Returns lines for the workers whose figures are missing, so that their silence is not taken for health.
- * @param known The workers whose silence another line reports.
- */
-export function missingReports(activity, rows, known = []) {
-  if (!activity) return [];
-  const missing = rows.filter(({ isWorker, node, starting }) => isWorker && !starting && !activity.workers.includes(node) && !known.includes(node))
-    .filter(server => !isLost(server));
-  const line = (level, workers, why) => workers.length === 0 ? [] : [{ level, text: `No figures of hubs and rooms from ${namesOf(workers)}: ${why}` }];
-  const unasked = missing.filter(({ node }) => !activity.silent.includes(node));
-  return [
-    ...line(Level.warning, missing.filter(({ node }) => activity.silent.includes(node)), "no reply"),
-    ...line(Level.fact, unasked, "not in the Akka.Cluster"),
-  ];
-}
-
-const namesOf = workers => workers.length > 3 ? count(workers.length, "worker") : workers.map(({ node }) => node).join(", ");
+  : { level: Level.fact, text: isRebuilding ? "rebuilding" : pending > 0 ? "delivering" : "up to date" };

@@ -2,6 +2,9 @@
 
 const root = new URL("api/v1/", document.baseURI);
 
+// Longer than the server waits for the fleet. A connection that has gone silent would never fail.
+const timeoutMs = 60000;
+
 /** An error response, or status 0 if the server is unreachable. */
 export class ApiError extends Error {
   constructor(status, message) {
@@ -19,12 +22,13 @@ export function onDenied(listener) {
 }
 
 async function request(method, path, body) {
-  let response;
+  let response, text;
   try {
     response = await fetch(new URL(path, root), {
       method, redirect: "manual", headers: body === undefined ? {} : { "Content-Type": "application/json" },
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body: body === undefined ? undefined : JSON.stringify(body), signal: AbortSignal.timeout(timeoutMs),
     });
+    text = await response.text();
   } catch {
     throw new ApiError(0, "The dashboard server is not responding.");
   }
@@ -32,7 +36,6 @@ async function request(method, path, body) {
   // The API never redirects. A login in front of it does, to its sign-in page.
   const status = response.type === "opaqueredirect" ? 401 : response.status;
   if ((status === 401 || status === 403) && path !== "session") denials.dispatchEvent(new Event("denied"));
-  const text = await response.text();
   let content;
   try {
     content = text ? JSON.parse(text) : undefined;

@@ -1,16 +1,15 @@
 // The dashboard: a status summary, the application's hubs, rooms and jobs, and the fleet that runs them.
 import { html, render, useEffect, useRef, useState } from "./lib/preact.js";
 import { ActionDialog } from "./actions.js";
-import { activityTroubles, missingReports } from "./activityfigures.js";
 import { get, watch } from "./api.js";
 import { Data, useData } from "./data.js";
 import { Errors } from "./errors.js";
 import { Events } from "./events.js";
+import { useFailure } from "./failure.js";
 import { Guarded } from "./guarded.js";
 import { count, isStandalone, Level, otherDashboards, rates, runsHandler, servers, totals, troubles } from "./fleet.js";
 import { History, ranges } from "./history.js";
 import { Hubs } from "./hubs.js";
-import { jobTroubles } from "./jobfigures.js";
 import { Jobs } from "./jobs.js";
 import { Moves } from "./moves.js";
 import { Overview } from "./overview.js";
@@ -18,7 +17,6 @@ import { MarkKeys, Plot } from "./plots.js";
 import { usePoll } from "./poll.js";
 import { Projections } from "./projections.js";
 import { RoomDialog } from "./room.js";
-import { roomTroubles } from "./roomfigures.js";
 import { hasRooms, Rooms, useRooms } from "./rooms.js";
 import { clientsTitle, Servers, Totals } from "./servers.js";
 import { useSession } from "./session.js";
@@ -86,17 +84,12 @@ function Dashboard({ session, hasEnded, onSession, onSignOut, onFailure }) {
     hasHubs && ["hubs", "Hubs"], hasRooms(rooms.view) && ["rooms", "Rooms"], hasRooms(rooms.view) && ["jobs", "Jobs"],
     activity?.projections.length > 0 && ["projections", "Projections"], showsApplication && ["fleet", "Fleet"],
   ];
-  const found = staleness(link) ?? troubles(fleet, rows, [
-    ...activityTroubles(activity),
-    ...roomTroubles(rooms.view),
-    ...jobTroubles(rooms.view),
-    ...showsApplication && why ? [{ level: Level.warning, text: `The figures of hubs and rooms are stale. ${why.replace(/\.$/, "")}` }] : [],
-    ...showsApplication ? missingReports(activity, rows, rooms.view?.silent) : [],
-  ]);
+  const found = staleness(link) ?? troubles(
+    fleet, rows, showsApplication && why ? [{ level: Level.warning, text: `The figures of hubs and rooms are stale. ${why.replace(/\.$/, "")}` }] : []);
   return html`
     <${Top} session=${session} fleet=${fleet} sections=${sections.filter(Boolean)} onSession=${onSession} onSignOut=${onSignOut}/>
     ${hasEnded && html`<p class="notice level-1 ended" role="alert">Your session has ended. Sign in again to see events and send commands.</p>`}
-    <${Summary} found=${found} elsewhere=${link.state === "lost" ? otherDashboards(fleet, session.node) : []} isChecked=${(activity || why) && (rooms.view || rooms.why)} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
+    <${Summary} found=${found} elsewhere=${link.state === "lost" ? otherDashboards(fleet, session.node) : []} scope=${count(totals(rows).servers, isApplication ? "instance" : "server")}/>
     <div class="panels ${isStale ? "outdated" : ""}">
       ${showsApplication && html`
         ${activity && html`<${Overview} ...${panel} rows=${rows} rooms=${rooms}/><${Errors} ...${panel}/>`}
@@ -151,6 +144,7 @@ function useIsDark() {
 
 function Top({ session, fleet, sections, onSession, onSignOut }) {
   const [isSigningIn, setIsSigningIn] = useState(false);
+  const [failure, attempt] = useFailure();
 
   // The command "dashboard" has only the rights of the secret with which it was started.
   const isReadOnly = session.role === 0 && !session.maySteer;
@@ -158,11 +152,12 @@ function Top({ session, fleet, sections, onSession, onSignOut }) {
     <h1>ClusterActors</h1>
     <nav aria-label="Sections">${sections.map(([id, title]) => html`<a key=${id} href="#${id}">${title}</a>`)}</nav>
     <span class="quiet">as seen by ${fleet.manager}</span>
-    ${session.signedIn && html`<button onClick=${onSignOut}>Sign out</button>`}
+    ${session.signedIn && html`<button onClick=${() => attempt(onSignOut())}>Sign out</button>`}
     ${isReadOnly && html`<span class="quiet">read-only, because it was started with --viewer</span>`}
     ${!session.maySteer && !isReadOnly && html`<button onClick=${() => setIsSigningIn(true)}>Sign in to send commands</button>`}
     ${isSigningIn && html`<${SignIn} isDialog onDone=${() => (setIsSigningIn(false), onSession())} onEnd=${() => setIsSigningIn(false)}/>`}
-  </header>`;
+  </header>
+  ${failure && session.signedIn && html`<p class="notice level-2" role="alert">The sign-out has failed, so you may still be signed in. ${failure}</p>`}`;
 }
 
 // The second click of a double click would repeat a command, or confirm the question that the first one has raised.

@@ -1,4 +1,6 @@
 // The action that has one worker send a text or store entries to another.
+import { post } from "./api.js";
+import { serverPath } from "./commands.js";
 import { count, isLost, Level } from "./fleet.js";
 
 const options = { content: "--content", prefix: "--data", keys: "--keys" };
@@ -6,11 +8,11 @@ const titles = { content: "Text", prefix: "Prefix (empty for all)", keys: "Keys,
 
 const receivers = (node, rows) => rows.filter(server => server.isWorker && !server.isApplication && !isLost(server) && server.node !== node);
 
-/**
- * @param sendCommand Sends a command to a worker.
- * @param quoted Quotes an argument for a shell.
- */
-export const exchangeAction = (sendCommand, quoted) => ({
+// The server takes a space for part of a key. Such a key can still be written with %20.
+const valueOf = ({ what, value }) => what === "keys" ? value.split(",").map(key => key.trim()).filter(Boolean).join() : value;
+
+/** @param quoted Quotes an argument for a shell. */
+export const exchangeAction = quoted => ({
   name: "exchange", title: "Send data", verb: "Send", applies: (server, rows) => !server.isApplication && receivers(server.node, rows).length > 0,
   explain: "Makes this worker send a text to the handler of another worker, or copy entries of its local store there.",
   fields: (node, rows, { what = "content" }) => [
@@ -19,15 +21,15 @@ export const exchangeAction = (sendCommand, quoted) => ({
     { name: "value", title: titles[what], required: what !== "prefix" },
   ],
   warning: (_, { to, what }) => what !== "content" && `This overwrites the entries of ${to} that have the same keys.`,
-  line: (node, { to, what, value }) => `exchange ${node} ${quoted(to)} ${options[what]} ${quoted(value)}`,
-  async send(node, { to, what, value }, report) {
-    const order = { command: "exchange", to, [what]: value };
-    if (what === "content") return sendCommand(node, order);
+  line: (node, values) => `exchange ${node} ${quoted(values.to)} ${options[values.what]} ${quoted(valueOf(values))}`,
+  async send({ node, values, sendCommand, report }) {
+    const order = { command: "exchange", to: values.to, [values.what]: valueOf(values) };
+    if (values.what === "content") return sendCommand(node, order);
 
-    // Each command transfers for about a second.
+    // Each command transfers for about a second. Copying entries again does no harm, so it needs no seq.
     const total = { entries: 0, missing: [] };
     for (let reply; ;) {
-      reply = await sendCommand(node, { ...order, position: reply?.after }).catch(error => {
+      reply = await post(serverPath(node, "commands"), { ...order, position: reply?.after }).catch(error => {
         throw total.entries === 0 ? error : new Error(`Stopped after ${count(total.entries, "entry", "entries")}. You can send them again: ${error.message}`);
       });
       total.entries += reply.entries;

@@ -46,7 +46,7 @@ export function duration(ms) {
     : `${Math.floor(seconds / 86400)} days`;
 }
 
-const troubleOf = ({ level, node, text }) => ({ level: levels[level], node, text });
+const troubleOf = problem => ({ ...problem, level: levels[problem.level] });
 
 /**
  * Returns the servers as rows, the most severe first. Dedicated managers and missing workers have no report.
@@ -113,7 +113,7 @@ export const isStandalone = fleet => fleet.nodes.length === 1 && fleet.nodes[0].
  * Returns the problems of the fleet, the most severe first. The fleet is healthy if there are only facts.
  * @param fleet The view.
  * @param rows Its servers.
- * @param others Problems from other sources, such as hubs and rooms.
+ * @param others Problems of the page itself.
  */
 export function troubles(fleet, rows, others = []) {
   const names = new Set(rows.map(server => server.node));

@@ -1,5 +1,5 @@
-// Turns jobs, schedules and the counts of set-aside work into words and warnings. It uses no DOM.
-import { count, duration, Level } from "./fleet.js";
+// Turns jobs, schedules and the counts of set-aside work into words. It uses no DOM.
+import { duration, Level } from "./fleet.js";
 
 // A run that is due takes a moment to begin.
 const lateAfterMs = 10000;
@@ -29,17 +29,4 @@ export function scheduleState({ state, isRunning, isPaused, hasFailed, lateMs })
   if (isRunning) return { text: isPaused ? "running, then paused" : "running" };
   if (isPaused) return { level: Level.fact, text: "paused" };
   return hasFailed ? { level: Level.warning, text: "waiting after a failed run" } : { text: "waiting" };
-}
-
-/** Returns lines for the summary at the top of the page, given the reply of /api/v1/rooms. */
-export function jobTroubles(view) {
-  const kinds = [["jobs", "job"], ["calls", "one-way call"], ["alarms", "alarm"]];
-  const setAside = (view?.setAside ?? []).flatMap(figures => kinds.filter(([field]) => figures[field] > 0).map(([field, word]) => ({
-    level: Level.warning, section: "jobs", text: `${count(figures[field], word)} of ${figures.type} ${figures[field] === 1 ? "is" : "are"} set aside`,
-  })));
-  const schedules = (view?.schedules ?? []).flatMap(schedule => {
-    const { level, text } = scheduleState(schedule);
-    return level === undefined ? [] : [{ level, section: "jobs", text: `The schedule ${schedule.name} is ${text}` }];
-  });
-  return [...schedules, ...setAside];
 }

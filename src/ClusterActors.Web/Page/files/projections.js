@@ -35,8 +35,8 @@ export function Projections({ activity, why, isOperator, onRoom }) {
 
 function Projection({ projection, details = {}, onRebuild, onRoom }) {
   const { name, lagMs, pending, failing } = projection;
-  const { level, text } = projectionState(projection);
   const { problem, rebuild, failingRooms = [] } = details;
+  const { level, text } = projectionState({ ...projection, isRebuilding: projection.isRebuilding || rebuild && !rebuild.endedAt });
   const type = name.slice(0, name.indexOf("/"));
   return html`<tr class="server">
       <td><strong>${name}</strong>${rebuild && html`<span class="why">${describeRebuild(rebuild)}</span>`}${problem && html`<span class="why">${problem}</span>`}</td>

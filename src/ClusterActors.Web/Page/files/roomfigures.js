@@ -1,5 +1,5 @@
-// Turns the replies of /api/v1/rooms into the rows and warnings of the rooms panel. It uses no DOM.
-import { compareNames, count, Level } from "./fleet.js";
+// Turns the replies of /api/v1/rooms into the rows of the rooms panel. It uses no DOM.
+import { compareNames } from "./fleet.js";
 
 const sum = (rows, field) => rows.reduce((total, row) => total + (row[field] ?? 0), 0);
 
@@ -23,19 +23,6 @@ export function roomTypes(now, before, seconds, activity) {
     const perSecond = workers.some(worker => worker.perSecond !== undefined) ? sum(workers, "perSecond") : undefined;
     return { type, workers, live: sum(workers, "live"), calls: activityOf(type)?.calls, perSecond };
   });
-}
-
-/** Returns lines for the summary at the top of the page. */
-export function roomTroubles(view) {
-  if (!view) return [];
-  const overdue = sum(view.hosts, "overdueAlarms");
-  return [
-    ...view.hosts.filter(host => !host.hasLease).map(host => ({ level: Level.trouble, text: `${host.node} has no lease from the leader and runs no rooms` })),
-    ...view.hosts.filter(host => host.held).map(host => ({ level: Level.warning, text: `${host.node} holds jobs, schedules and alarms, because ${host.held}` })),
-    ...view.silent.map(node => ({ level: Level.warning, text: `The rooms on ${node} are not responding` })),
-    ...(view.unregisteredTypes ?? []).map(type => ({ level: Level.warning, text: `Rooms of the type ${type} are stored, but no instance has that type` })),
-    ...overdue > 0 ? [{ level: Level.warning, text: `${count(overdue, "alarm of a room is", "alarms of rooms are")} overdue` }] : [],
-  ];
 }
 
 /** Merges pages of rooms/list into rows. Running rooms that have saved nothing follow the last page. */

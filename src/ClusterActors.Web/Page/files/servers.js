@@ -44,7 +44,7 @@ export function Servers({ rows, events, maySteer, isStandalone, isApplication, i
       <thead><tr><th>${isApplication ? "Instance" : "Server"}</th><th>State</th><th>Role</th><th>Version</th><th class="right">Uptime</th><th class="right">${clientsTitle(isApplication)}</th><th class="right">Messages/s</th><th class="right">CPU</th><th class="right">Memory</th></tr></thead>
       <tbody>${shown.map(server => html`
         <${Server} key=${server.node} server=${server} isApplication=${isApplication} isStale=${isStale} isOpen=${open.has(server.node)} onToggle=${() => toggle(server.node)}/>
-        ${open.has(server.node) && html`<${Details} key=${`${server.node} `} server=${server} events=${events} actions=${maySteer ? actionsFor(server, rows, isStandalone) : []} onAct=${onAct}/>`}`)}
+        ${open.has(server.node) && html`<${Details} key=${`${server.node} `} server=${server} events=${events} isStale=${isStale} actions=${maySteer ? actionsFor(server, rows, isStandalone) : []} onAct=${onAct}/>`}`)}
       </tbody>
     </table>
     ${shown.length === 0 && html`<p class="quiet empty">No server matches this name, state or address.</p>`}
@@ -75,7 +75,8 @@ function Server({ server, isApplication, isStale, isOpen, onToggle }) {
 
 const roles = { 1: "worker", 2: "manager", 3: "manager and worker" };
 
-function Details({ server, events, actions, onAct }) {
+function Details({ server, events, actions, isStale, onAct }) {
+  const isCurrent = !isStale && !isLost(server) && server.state !== "late";
   const own = events.filter(event => event.node === server.node).slice(0, 5);
   const machineCpu = server.cpuUsage == null ? "" : `CPU at ${Math.round(server.cpuUsage)} %, `;
   const facts = server.isWorker ? [
@@ -92,16 +93,18 @@ function Details({ server, events, actions, onAct }) {
   ];
   return html`<tr class="details"><td colspan="9">
     <div class="facts">
-      <div><h3>Server</h3><ul>${facts.map(fact => html`<li>${fact}</li>`)}</ul></div>
+      <div><h3>${isCurrent ? "Server" : "Server, as last reported"}</h3><ul>${facts.map(fact => html`<li>${fact}</li>`)}</ul></div>
       ${server.troubles.length > 0 && html`<div><h3>Notices</h3><ul>${server.troubles.map(trouble => html`<li>${trouble.text}</li>`)}</ul></div>`}
-      ${server.origins?.length > 0 && html`<div><h3>Stores and replicas</h3><ul>${server.origins.map(origin => html`<li>${describeStore(origin, server.node)}</li>`)}</ul></div>`}
+      ${server.origins?.length > 0 && html`<div><h3>Stores and replicas</h3><ul>${server.origins.map(origin => html`<li>${describeStore(origin, server.node, isCurrent)}</li>`)}</ul></div>`}
       ${own.length > 0 && html`<div><h3>Recent events</h3><ul>${own.map(event => html`<li>${clock(event.time)} ${event.text}</li>`)}</ul></div>`}
     </div>
     ${actions.length > 0 && html`<div class="actions">${actions.map(action => html`<button onClick=${() => onAct({ id: `${action.name} ${server.node}`, action, node: server.node })}>${action.title} …</button>`)}</div>`}
   </td></tr>`;
 }
 
-function describeStore(origin, node) {
+function describeStore(origin, node, isCurrent) {
+  const name = origin.origin === node ? "own store" : `store ${origin.origin}`;
+  if (!isCurrent) return `${name}: not reported any more. See Data below.`;
   const replicas = (origin.copies ?? []).map(replica => `${replica.node}${!replica.there ? " (unreachable)" : replica.counts ? "" : ` (${count(replica.behind, "entry", "entries")} behind)`}`);
-  return `${origin.origin === node ? "own store" : `store ${origin.origin}`}: ${origin.state}${origin.owner && origin.owner !== node ? ` at ${origin.owner}` : ""}, ${replicas.length ? `replicas on ${replicas.join(", ")}` : "no replicas"}`;
+  return `${name}: ${origin.state}${origin.owner && origin.owner !== node ? ` at ${origin.owner}` : ""}, ${replicas.length ? `replicas on ${replicas.join(", ")}` : "no replicas"}`;
 }

@@ -10,7 +10,7 @@ const external = { maySee: false, isExternal: true };
 /**
  * Keeps the session current.
  * @returns The "session", "hasEnded" if it ended without a sign-out in this tab, the number of "losses" of rights, "why" until
- * the first reply, and the functions "check" and "signOut".
+ * the first reply, and the functions "check" and "signOut", which rejects if it fails.
  */
 export function useSession() {
   const [known, setKnown] = useState({ losses: 0 });
@@ -38,8 +38,14 @@ export function useSession() {
   };
   const signOut = async () => {
     own.isSigningOut = true;
-    await remove("session").catch(() => own.isSigningOut = false);
-    await check();
+    try {
+      await remove("session");
+    } catch (error) {
+      own.isSigningOut = false;
+      throw error;
+    } finally {
+      check();
+    }
   };
   useEffect(() => {
     check();

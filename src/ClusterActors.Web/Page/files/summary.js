@@ -9,10 +9,9 @@ const maxDashboards = 8;
 /**
  * @param found The problems and facts, the most severe first.
  * @param elsewhere The dashboards of other nodes, to offer while this one does not respond.
- * @param isChecked Whether all sources have replied. Until then, the lack of problems means nothing.
  * @param scope What the status covers.
  */
-export function Summary({ found, elsewhere = [], isChecked, scope }) {
+export function Summary({ found, elsewhere = [], scope }) {
   const [showsAll, setShowsAll] = useState(false);
   const level = found[0]?.level ?? Level.fact;
   const isWell = level === Level.fact;
@@ -26,7 +25,7 @@ export function Summary({ found, elsewhere = [], isChecked, scope }) {
   return html`<section class="card summary level-${level}" aria-label="Status">
     <span class="sign" aria-hidden="true">${signs[level]}</span>
     <div class="words">
-      <p role="status">${isWell ? html`<strong>${isChecked ? headings[level] : "Checking …"}</strong>` : headings[level]}</p>
+      <p role="status">${isWell ? html`<strong>${headings[level]}</strong>` : headings[level]}</p>
       ${!isWell && html`<strong><${Line} trouble=${found[0]}/></strong>`}
       ${elsewhere.length > 0 && html`<ul class="elsewhere">
         ${elsewhere.slice(0, maxDashboards).map(({ node, url }) => html`<li>Try ${node} at <a href=${url}>${url}</a></li>`)}

@@ -1,37 +1,37 @@
 using ClusterActors.Client;
-using ClusterActors.Protocol.Inventory;
-using ClusterActors.Protocol.Messages;
 
 namespace ClusterActors.Web.Api;
 
-/// <summary>The leader's view of the data, or the failure of the request for it.</summary>
-/// <param name="View">The view.</param>
+/// <summary>The reply to a <see cref="SharedRequest{T}"/>, or its failure.</summary>
+/// <param name="View">The reply.</param>
 /// <param name="Failure">Why there is none.</param>
 /// <param name="At">The timestamp of the reply.</param>
-internal sealed record DataReply(DataView? View, FleetException? Failure, long At);
+internal sealed record SharedReply<T>(T? View, FleetException? Failure, long At)
+    where T : class;
 
 /// <summary>
-/// Lets concurrent callers share one request for the data, because without a leader it occupies a client of the pool for a long time. Thread-safe.
+/// Lets concurrent callers share one request, because without a leader or a worker it occupies a client of the pool for a long time. Thread-safe.
 /// </summary>
-internal sealed class SharedDataRequest(TimeProvider time) : IAsyncDisposable
+internal sealed class SharedRequest<T>(TimeProvider time, Func<ManagerPool, CancellationToken, Task<T>> send) : IAsyncDisposable
+    where T : class
 {
     // Over a slow line every reply takes longer than a caller waits, and the previous one stands in.
     private static readonly TimeSpan MaxAge = TimeSpan.FromSeconds(6);
 
     private readonly Lock _lock = new();
     private readonly CancellationTokenSource _stop = new();
-    private Task<DataReply>? _request;
-    private volatile DataReply? _last;
+    private Task<SharedReply<T>>? _request;
+    private volatile SharedReply<T>? _last;
 
     /// <summary>Returns the reply to the request in flight, or to a new one.</summary>
-    public Task<DataReply> AskAsync(ManagerPool managers)
+    public Task<SharedReply<T>> AskAsync(ManagerPool managers)
     {
         lock (_lock)
             return _request is { IsCompleted: false } ? _request : _request = SendAsync(managers, _stop.Token);
     }
 
     /// <summary>Waits briefly for a new reply. Returns the newest one, or null if that is too old.</summary>
-    public async Task<DataReply?> RecentAsync(ManagerPool managers, TimeSpan wait, CancellationToken cancellation)
+    public async Task<SharedReply<T>?> RecentAsync(ManagerPool managers, TimeSpan wait, CancellationToken cancellation)
     {
         Task waiting = AskAsync(managers).WaitAsync(wait, time, cancellation);
         await waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -46,13 +46,13 @@ internal sealed class SharedDataRequest(TimeProvider time) : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private async Task<DataReply> SendAsync(ManagerPool managers, CancellationToken stop)
+    private async Task<SharedReply<T>> SendAsync(ManagerPool managers, CancellationToken stop)
     {
         // Leave the caller's lock.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            return _last = new(await managers.AskAsync(client => client.DataAsync(stop), stop).ConfigureAwait(false), null, time.GetTimestamp());
+            return _last = new(await send(managers, stop).ConfigureAwait(false), null, time.GetTimestamp());
         }
         catch (FleetException failure)
         {
