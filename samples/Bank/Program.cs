@@ -39,16 +39,17 @@ app.MapPost("/login", async ([Required, RegularExpression(Names.Pattern)] string
     return Results.SignIn(new(new ClaimsIdentity([new(ClaimTypes.NameIdentifier, name)], "demo")));
 });
 
-// These are ordinary queries, and they start no room.
+// This is an ordinary query, and it starts no room.
 app.MapGet("/admin/accounts", async (BankDb db) =>
 {
     var accounts = db.Accounts.AsNoTracking().Where(row => !row.IsDeleted);
-    return new
-    {
-        Count = await accounts.CountAsync(),
-        Total = await accounts.SumAsync(row => row.Balance),
-        Richest = await accounts.OrderByDescending(row => row.Balance).ThenBy(row => row.Id).Take(20).ToListAsync(),
-    };
+
+    // One statement reads the rows and their total, so that no transfer can come between them.
+    var richest = await accounts.OrderByDescending(row => row.Balance).ThenBy(row => row.Id).Take(20)
+        .Select(row => new { Row = row, Count = accounts.Count(), Total = accounts.Sum(other => other.Balance) })
+        .ToListAsync();
+    var first = richest.FirstOrDefault();
+    return new { Count = first?.Count ?? 0, Total = first?.Total ?? 0, Richest = richest.Select(found => found.Row) };
 }).RequireAuthorization();
 
 // The projection begins when the application has started, so the table exists by then.

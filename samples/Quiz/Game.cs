@@ -20,6 +20,7 @@ public sealed record GameView(
     Answer? LastAnswer, DateTimeOffset ClosesAt, bool WasInterrupted);
 
 public sealed record ListedGame(string Id, int Round, bool IsRunning, string[] Players);
+public sealed record IsFree : IRoomCall<bool>;
 public sealed record Start : IRoomCall;
 public sealed record Guess(int Round, string Choice) : IRoomCall<int>;
 public sealed record Finished(ImmutableDictionary<string, int> Points) : IRoomCall;
@@ -32,6 +33,7 @@ public sealed class QuizHub(IRooms rooms) : Hub
     public IAsyncEnumerable<RoomChange> Leaderboard(CancellationToken cancel) =>
         rooms.Get<LeaderboardRoom>("all").As(Context.UserIdentifier).WatchChangesAsync(cancellation: cancel);
     public DateTimeOffset Now() => DateTimeOffset.UtcNow;
+    public Task<bool> IsFree(string game) => RoomOf(game).CallAsync(new IsFree());
     public Task Start(string game, string key) => RoomOf(game).CallOnceAsync(new Start(), key);
     public Task<int> Guess(string game, int round, string choice, string key) => RoomOf(game).CallOnceAsync(new Guess(round, choice), key);
     public async Task<IAsyncEnumerable<RoomChange>> Play(string game, CancellationToken cancel)
@@ -52,9 +54,13 @@ public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<GameV
 
     private bool HaveAllAnswered => State.Players.All(State.Answered.Contains);
 
+    private bool IsFinished => State is { Round: > 0, Question: null };
+
     public GameView View(string? viewer) => new(
         State.Round, State.Question, State.Players, State.Answered, State.Points,
         State.LastAnswers.GetValueOrDefault(viewer ?? ""), State.ClosesAt, State.WasInterrupted);
+
+    public bool Handle(IsFree question) => State is { Round: 0, Players: [] };
 
     // Several players can click at the same time, and each gets what they asked for.
     public void Handle(Start start)
@@ -107,7 +113,7 @@ public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<GameV
     {
         if (name == "next")
             AskNext();
-        else if (State is { Players: [], Question: null })
+        else if (State.Question is null && Subscribers.Count == 0)
             Delete();
         return default;
     }
@@ -115,7 +121,11 @@ public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<GameV
     private void AskNext()
     {
         var question = State.Round < questions.Length ? questions[State.Round] with { Answer = null } : null;
-        Save(State with { Round = State.Round + 1, Question = question, Players = [], Answered = [], WasInterrupted = false });
+
+        // All who were asked a question are ranked, also without an answer.
+        var asked = State.Question is null ? [] : State.Players;
+        var points = State.Points.SetItems(asked.Except(State.Points.Keys).Select(player => KeyValuePair.Create(player, 0)));
+        Save(State with { Round = State.Round + 1, Question = question, Points = points, Players = [], Answered = [], WasInterrupted = false });
         UpdatePlayers();
         if (question is null)
             Send<LeaderboardRoom>("all", new Finished(State.Points));
@@ -133,7 +143,10 @@ public sealed class GameRoom(Question[] questions) : Room<Game>, IRoomView<GameV
     private void UpdatePlayers()
     {
         var kept = State.Question is null ? [] : State.Players;
-        Save(State with { Players = [.. kept.Union(Subscribers.Select(player => player.User!))] });
+
+        // A visitor of a finished game only looks at the result.
+        var present = Subscribers.Select(player => player.User!).Where(user => !IsFinished || State.Points.ContainsKey(user));
+        Save(State with { Players = [.. kept.Union(present)] });
         if (State.Players.Length == 0)
             Alarms.Set("abandoned", TimeToReturn);
     }

@@ -118,6 +118,25 @@ public sealed class QuizSpecs
         Assert.Null(await room.GetStateAsync<Game>());
     }
 
+    [Fact]
+    public async Task A_visitor_of_a_finished_game_is_no_player_and_sees_the_result_until_leaving()
+    {
+        await using var room = StartRoom();
+        var ann = await room.SubscribeAsync("ann");
+        await StartGameAsync(room);
+        await room.AdvanceAsync(TimeSpan.FromSeconds(16));
+        await room.UnsubscribeAsync(ann);
+
+        var visitor = await room.SubscribeAsync("cy");
+        await room.AdvanceAsync(TimeSpan.FromSeconds(61));
+
+        var result = await room.GetViewAsync<GameView>("cy");
+        Assert.Equal(["ann"], result.Players.Union(result.Points.Keys));
+        await room.UnsubscribeAsync(visitor);
+        await room.AdvanceAsync(TimeSpan.FromSeconds(61));
+        Assert.Null(await room.GetStateAsync<Game>());
+    }
+
     private static TestRoom StartRoom() => TestRoom.Start<GameRoom>(
         services: services => services.AddRoom<LeaderboardRoom>().AddSingleton(new[] { new Question("Is it?", ["Yes", "No"], "Yes") }));
 

@@ -1,6 +1,6 @@
 const { roomsOf, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
-const [model, status, lines, draft, notice, send, stop] =
-  ["model", "status", "lines", "draft", "notice", "send", "stop"].map(id => document.getElementById(id));
+const [model, status, lines, draft, waiting, notice, send, stop] =
+  ["model", "status", "lines", "draft", "waiting", "notice", "send", "stop"].map(id => document.getElementById(id));
 const form = document.querySelector("form");
 
 // The address names the conversation, so a reload or a second window shows the same one.
@@ -31,6 +31,21 @@ function showDraft(isShown) {
   draft.hidden = !isAnswering || newestRole !== "user";
 }
 
+// A call waits for the connection, and is repeated until it has a reply. The page shows it meanwhile. Returns whether it succeeded.
+async function track(description, call) {
+  const line = waiting.appendChild(Object.assign(document.createElement("p"), { textContent: `Waiting to ${description}` }));
+  notice.textContent = "";
+  try {
+    await call;
+    return true;
+  } catch (error) {
+    notice.textContent = error.message;
+    return false;
+  } finally {
+    line.remove();
+  }
+}
+
 chat.follow(showLine, {
   onErased: number => lines.querySelector(`[data-number="${number}"]`)?.remove(),
   onTrimmed: () => lines.replaceChildren(),
@@ -39,7 +54,7 @@ chat.follow(showLine, {
 function showLine({ role, text }, number) {
   const line = Object.assign(document.createElement("p"), { className: role, textContent: text });
   const erase = Object.assign(document.createElement("button"), { ariaLabel: "Erase this line" });
-  erase.onclick = () => chat.call("Erase", { number }).catch(error => notice.textContent = error.message);
+  erase.onclick = () => track(`erase “${text}”`, chat.call("Erase", { number }));
   line.dataset.number = number;
   line.append(erase);
   lines.append(line);
@@ -54,18 +69,16 @@ addEventListener("click", event => {
   event.preventDefault();
   event.stopPropagation();
 }, { capture: true });
-stop.onclick = () => chat.call("StopAnswer").catch(error => notice.textContent = error.message);
+stop.onclick = () => track("stop the answer", chat.call("StopAnswer"));
+form.oninput = () => notice.textContent = "";
 form.onsubmit = async event => {
   event.preventDefault();
   const text = form.question.value;
-  form.question.value = notice.textContent = "";
+  form.question.value = "";
   document.querySelector("main").scrollTop = 0;
-  try {
-    await chat.call("Ask", { text: text.trim() });
-  } catch (error) {
-    notice.textContent = error.message;
-    form.question.value ||= text;
-  }
+  if (await track(`send “${text}”`, chat.call("Ask", { text: text.trim() }))) return;
+  if (form.question.value) notice.append(` Your question was “${text}”.`);
+  else form.question.value = text;
 };
 
 watchStatus(connection, (state, error) => {

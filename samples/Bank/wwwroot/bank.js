@@ -1,7 +1,8 @@
 // The page shows the user's own account, or with ?account=NAME another one.
 const { command, watch, follow, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const $ = id => document.getElementById(id);
-const me = localStorage.getItem("user");
+const signedIn = () => document.cookie.match(/(?:^|; )bank-user=([^;]*)/)?.[1];
+const me = signedIn();
 const account = new URLSearchParams(location.search).get("account") ?? me;
 const hub = new signalR.HubConnectionBuilder().withUrl("bank", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 const paymentKey = `payment of ${me}`, paymentTimeout = 120000;
@@ -17,6 +18,11 @@ function element(tag, properties, ...children) {
 
 function setText(target, text) {
   if (target.textContent !== String(text)) target.textContent = text;
+}
+
+// The user may have typed the next values while the form was waiting.
+function clearIfUnchanged(form, sent) {
+  if (Object.entries(sent).every(([name, value]) => form.elements[name].value === String(value))) form.reset();
 }
 
 // A command waits for the connection, and is repeated after a crash. The page shows it until it has a reply. Returns whether it succeeded.
@@ -41,7 +47,7 @@ async function pay(payment) {
   sessionStorage.setItem(paymentKey, JSON.stringify(payment));
   $("pay").disabled = true;
   if (timeout < 1) $("notice").textContent = unconfirmed(description);
-  else if (await send(description, "Transfer", [from, id, to, amount], { timeout })) $("transfer").reset();
+  else if (await send(description, "Transfer", [from, id, to, amount], { timeout })) clearIfUnchanged($("transfer"), { to, amount });
   sessionStorage.removeItem(paymentKey);
   $("pay").disabled = false;
 }
@@ -92,6 +98,10 @@ async function showTable() {
       setText(cells[1], owners);
       setText(cells[2], balance);
     });
+    const [others, { cells }] = [count - richest.length, $("others")];
+    $("others").hidden = others === 0;
+    setText(cells[0], `${others} more`);
+    setText(cells[1], richest.reduce((rest, { balance }) => rest - balance, total));
     $("count").textContent = `Accounts: ${count}`;
     $("total").textContent = total;
   } catch {
@@ -103,12 +113,21 @@ async function showTable() {
 async function signIn(name) {
   const response = await fetch(`login?${new URLSearchParams({ name })}`, { method: "POST" }).catch(() => undefined);
   if (response?.ok) {
-    localStorage.setItem("user", name);
+    clearInterval(loginTimer);
+    document.cookie = `bank-user=${name}`;
     location.assign("./");
   } else {
     $("notice").textContent = "You could not be signed in. Try again.";
   }
 }
+
+// All tabs share the login, but a connection keeps the user who opened it. So the page starts again when another tab signs in.
+const loginTimer = setInterval(() => {
+  if (signedIn() === me) return;
+  clearInterval(loginTimer);
+  hub.stop();
+  location.reload();
+}, 250);
 
 // A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
 addEventListener("click", event => {
@@ -120,8 +139,8 @@ onSubmit("login", ({ user }) => signIn(user.value));
 onSubmit("transfer", ({ to, amount }) => pay({
   from: account, id: crypto.getRandomValues(new BigUint64Array(2)).join("-"), to: to.value, amount: amount.valueAsNumber, deadline: Date.now() + paymentTimeout,
 }));
-onSubmit("share", async ({ user }) => {
-  if (await send(`The new owner ${user.value}`, "AddOwner", [account, user.value])) $("share").reset();
+onSubmit("share", async ({ user: { value: user } }) => {
+  if (await send(`The new owner ${user}`, "AddOwner", [account, user])) clearIfUnchanged($("share"), { user });
 });
 
 if (me) {

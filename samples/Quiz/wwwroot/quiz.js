@@ -1,7 +1,8 @@
 // The page shows the lobby, or with ?game=NAME one game. A player leaves a game by closing the connection.
 const { command, watch, watchStatus, retryForever, startWithRetry, withConnectTimeout } = ClusterActors;
 const gameId = new URLSearchParams(location.search).get("game");
-const me = localStorage.getItem("player");
+const signedIn = () => decodeURIComponent(document.cookie.match(/(?:^|; )quiz-player=([^;]*)/)?.[1] ?? "");
+const me = signedIn();
 const $ = id => document.getElementById(id);
 const hub = new signalR.HubConnectionBuilder().withUrl("quiz", withConnectTimeout()).withAutomaticReconnect(retryForever).build();
 let game, pendingGuess, clockOffset = 0;
@@ -110,14 +111,34 @@ $("sign-in").onsubmit = async event => {
   const name = event.target.player.value.trim();
   const response = await fetch(`login?${new URLSearchParams({ name })}`, { method: "POST" }).catch(() => undefined);
   if (!response?.ok) return notify("You could not be signed in. Try again.");
-  localStorage.setItem("player", name);
+  clearInterval(loginTimer);
+  document.cookie = `quiz-player=${encodeURIComponent(name)}`;
   location.reload();
+};
+$("create").onsubmit = async event => {
+  event.preventDefault();
+  const name = event.target.game.value;
+  notify();
+  try {
+    if (await hub.invoke("IsFree", name)) event.target.submit();
+    else notify(`There is already a game named ${name}. Choose another name.`);
+  } catch (error) {
+    showError(error);
+  }
 };
 $("start").onclick = async () => {
   $("start").disabled = true;
   await command(hub, "Start", [gameId]).catch(showError);
   $("start").disabled = false;
 };
+
+// All tabs share the login, but a connection keeps the user who opened it. So the page starts again when another tab signs in.
+const loginTimer = setInterval(() => {
+  if (signedIn() === me) return;
+  clearInterval(loginTimer);
+  hub.stop();
+  location.reload();
+}, 250);
 
 // A reply can arrive between the two clicks of a double click, so it is not enough to disable a button while it waits.
 addEventListener("click", event => {

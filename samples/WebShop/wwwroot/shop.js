@@ -21,14 +21,15 @@ const form = document.getElementById("announce");
 form.onsubmit = async event => {
   event.preventDefault();
   const { text, send } = form.elements;
+  const sent = text.value;
   send.disabled = true;
   show("error", "");
   try {
     const reply = await fetch("/api/announcements", {
-      method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ text: text.value }), signal: AbortSignal.timeout(15000),
+      method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify({ text: sent }), signal: AbortSignal.timeout(15000),
     });
-    if (reply.ok) text.value = "";
-    else show("error", `The announcement failed with status ${reply.status}.`);
+    if (!reply.ok) show("error", `The announcement failed with status ${reply.status}.`);
+    else if (text.value === sent) text.value = "";
   } catch {
     show("error", "The shop did not reply, so the announcement may not have been sent.");
   }

@@ -57,7 +57,7 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
         A_page_ends_with_one_question_and_one_whole_answer_after_a_reload_and_a_kill(onPostgreSql);
 
     [SkippableFact]
-    public async Task A_hanging_answer_can_be_stopped_a_broken_one_starts_again_and_an_erased_one_leaves_no_bubble()
+    public async Task A_question_shows_as_waiting_a_hanging_answer_can_be_stopped_a_broken_one_starts_again_and_an_erased_one_leaves_no_bubble()
     {
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using var chat = new RunningAiChat();
@@ -66,7 +66,12 @@ public sealed class AiChatSpecs(PostgreSqlServer server) : IClassFixture<Postgre
         using var page = await browser.OpenAsync(chat.Address);
         const string Stopped = "user: One | error: The answer was stopped.";
 
+        await page.HoldsAsync("document.querySelector('#model').textContent === 'mock'");
+        await page.HoldMessagesAsync();
         await AskAsync(page, "One");
+        await page.HoldsAsync("document.body.innerText.includes('Waiting to send “One”')");
+        await page.ReleaseMessagesAsync();
+        await page.HoldsAsync("!document.body.innerText.includes('Waiting')");
         await ShowsAsync(page, chat, $"user: One | draft: {Beginning}");
         await page.ClickAsync("#stop");
         await ShowsAsync(page, chat, Stopped);

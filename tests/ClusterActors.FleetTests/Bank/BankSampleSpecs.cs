@@ -1,9 +1,10 @@
 using ClusterActors.FleetTests.Deployment;
+using ClusterActors.Rooms.Tests;
 
 namespace ClusterActors.FleetTests.Bank;
 
 /// <summary>The sample Bank in Chromium, as its README describes it.</summary>
-public sealed class BankSampleSpecs
+public sealed class BankSampleSpecs(PostgreSqlServer server) : IClassFixture<PostgreSqlServer>
 {
     private const string Table = "[...document.querySelectorAll('#rows td')].map(cell => cell.textContent).join('|')";
 
@@ -91,7 +92,47 @@ public sealed class BankSampleSpecs
         }
     }
 
-    private static Task<NodeProcess> StartAsync(int port, string data) => SampleProcess.StartAsync("samples/Bank", SampleBank.Program, port, data);
+    [SkippableTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_waiting_payment_keeps_the_next_one_the_table_adds_up_and_a_tab_follows_the_login(bool onPostgreSql)
+    {
+        Skip.IfNot(Browser.IsThere, "needs chromium");
+        using var data = new ScratchFolder();
+        var port = FreePort.Next();
+        var address = $"http://127.0.0.1:{port}/";
+        string[] settings = !onPostgreSql ? [] :
+        [
+            $"--ConnectionStrings:Fleet={await server.CreateSchemaAsync()}", $"--ConnectionStrings:PostgreSql={await server.CreateSchemaAsync()}",
+            .. new[] { "host=127.0.0.1", $"clustersPort={FreePort.Next()}", "akkaPort=0" }.Select(NodeProcess.OfHost),
+        ];
+        await using var bank = await StartAsync(port, data.Path, settings);
+        await using var browser = Browser.Start("--disable-background-timer-throttling");
+        using var ann = await SignInAsync(browser, address, "ann");
+        using (var http = new HttpClient())
+        {
+            for (var user = 0; user < 21; user++)
+                (await http.PostAsync(new Uri($"{address}login?name=u{user}"), null)).EnsureSuccessStatusCode();
+        }
+
+        await ann.HoldMessagesAsync();
+        await SubmitAsync(ann, "transfer", "u1", "30");
+        await ann.RunAsync("document.forms.transfer.to.value = 'u2'");
+        await ann.ReleaseMessagesAsync();
+        await ShowsAsync(ann, "waiting", "");
+        Assert.Equal("u2", await ann.RunAsync("document.forms.transfer.to.value"));
+
+        await ann.HoldsAsync($"{Table}.startsWith('u1|u1|130')");
+        await ShowsAsync(ann, "total", "2200");
+        Assert.Equal("2200", await ann.RunAsync("[...document.querySelectorAll('tbody td:last-child')].reduce((sum, cell) => sum + Number(cell.innerText), 0)"));
+
+        using var other = await SignInAsync(browser, address, "u3");
+        await ShowsAsync(ann, "status", "Signed in as u3");
+        await ShowsAsync(ann, "balance", "100");
+    }
+
+    private static Task<NodeProcess> StartAsync(int port, string data, params string[] settings) =>
+        SampleProcess.StartAsync("samples/Bank", SampleBank.Program, port, data, settings);
 
     private static async Task<BrowserTab> SignInAsync(Browser browser, string address, string user)
     {

@@ -67,6 +67,12 @@ public sealed class BrowserTab : IDisposable
         await SendAsync("Input.dispatchMouseEvent", new { type = "mouseReleased", x = center[0], y = center[1], button = "left", clickCount = count });
     }
 
+    /// <summary>Holds back what the page sends on its WebSockets, as a silent network does, until <see cref="ReleaseMessagesAsync"/>.</summary>
+    public Task HoldMessagesAsync() => RunAsync(
+        "(window.held = [], window.realSend ??= WebSocket.prototype.send, WebSocket.prototype.send = function (data) { held.push([this, data]); })");
+
+    public Task ReleaseMessagesAsync() => RunAsync("(WebSocket.prototype.send = realSend, held.forEach(([socket, data]) => socket.send(data)))");
+
     /// <summary>Reloads the page, and waits for the new one.</summary>
     public async Task ReloadAsync()
     {

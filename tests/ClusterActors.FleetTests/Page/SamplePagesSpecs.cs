@@ -47,7 +47,7 @@ public sealed class SamplePagesSpecs : IDisposable
     }
 
     [SkippableFact]
-    public async Task A_double_click_in_the_template_bids_once()
+    public async Task The_template_bids_once_for_a_double_click_and_shows_a_bid_that_waits()
     {
         await using var browser = StartBrowser();
         await using var shop = await SampleProcess.StartAsync(Template, TemplateProgram, _port, _data.Path);
@@ -62,6 +62,15 @@ public sealed class SamplePagesSpecs : IDisposable
         Assert.Equal("1", await page.RunAsync("window.bids"));
         await page.ClickAsync("button");
         await ShowsAsync(page, "#error", "Bid more than 10.");
+
+        await page.RunAsync("Object.assign(document.forms[0].amount, { value: 20 }).dispatchEvent(new Event('input', { bubbles: true }))");
+        await ShowsAsync(page, "#error", "");
+        await page.HoldMessagesAsync();
+        await page.ClickAsync("button");
+        await ShowsAsync(page, "#waiting", "Your bid of 20 is waiting for the server…");
+        await page.ReleaseMessagesAsync();
+        await ShowsAsync(page, "#waiting", "");
+        await ShowsAsync(page, "#price", "20");
     }
 
     [SkippableFact]
@@ -86,6 +95,62 @@ public sealed class SamplePagesSpecs : IDisposable
     }
 
     [SkippableFact]
+    public async Task A_purchase_in_WebShop_whose_reply_is_lost_in_a_crash_is_not_made_again()
+    {
+        Requires.Linux("signals");
+        await using var browser = StartBrowser();
+        await using var first = await StartAsync("samples/WebShop", "--environment=Development");
+        using var page = await browser.OpenAsync($"{Address}buy");
+        await SignInToShopAsync(page, "ann", "");
+        await page.HoldsAcrossLoadsAsync("document.querySelector('#buy')?.disabled === false");
+        using var home = await browser.OpenAsync(Address);
+
+        // The network loses the result, and all that follows it.
+        await page.RunAsync("""
+            (send => WebSocket.prototype.send = function (data) {
+              const receive = this.onmessage;
+              this.onmessage = event => new TextDecoder().decode(event.data).includes('Thank you') ? this.onmessage = null : receive(event);
+              (WebSocket.prototype.send = send).call(this, data);
+            })(WebSocket.prototype.send)
+            """);
+        await page.ClickAsync("#buy");
+        await ShowsAsync(home, "#stock", "99");
+        await page.RunAsync("window.isOld = true");
+        first.Send(Signal.Kill);
+        await first.EndAsync();
+        await using var second = await StartAsync("samples/WebShop", "--environment=Development");
+        await page.HoldsAcrossLoadsAsync("!window.isOld && document.querySelector('#buy')?.disabled === false");
+
+        await page.ClickAsync("#buy");
+        await ShowsAsync(page, "#result", "Thank you. 99 left.");
+        await page.ClickAsync("#buy");
+        await ShowsAsync(page, "#result", "Thank you. 98 left.");
+    }
+
+    [SkippableFact]
+    public async Task The_tabs_of_WebShop_follow_the_login()
+    {
+        await using var browser = StartBrowser();
+        await using var shop = await StartAsync("samples/WebShop", "--environment=Development");
+        using var home = await browser.OpenAsync(Address);
+        await SignInToShopAsync(home, "ann", "");
+        await ShowsAsync(home, "#user", "ann");
+        using var buy = await browser.OpenAsync($"{Address}buy");
+        await buy.RunAsync("window.isOld = true");
+
+        using var other = await browser.OpenAsync($"{Address}Login");
+        await SignInToShopAsync(other, "bo", "");
+
+        await ShowsAsync(home, "#user", "bo");
+        await buy.HoldsAcrossLoadsAsync("!window.isOld && document.querySelector('#buy')?.disabled === false");
+        await buy.ClickAsync("#buy");
+        await ShowsAsync(home, "#sales", "bo bought one, 99 left");
+        await other.ClickAsync("#sign-out button");
+        await ShowsAsync(buy, "h1", "Sign in");
+        await ShowsAsync(home, "h1", "Sign in");
+    }
+
+    [SkippableFact]
     public async Task WebShop_fits_a_phone_leads_from_a_customer_to_the_dashboard_and_reports_a_failed_announcement()
     {
         Requires.Linux("signals");
@@ -104,11 +169,6 @@ public sealed class SamplePagesSpecs : IDisposable
 
         using var home = await browser.OpenAsync(Address);
         Assert.Contains("Dashboard", await home.RunAsync("document.body.innerText"), StringComparison.Ordinal);
-        using var other = await browser.OpenAsync(Address);
-        await other.ClickAsync("#sign-out button");
-        await ShowsAsync(other, "h1", "Sign in");
-        await other.RunAsync("(window.isOld = true, setTimeout(() => location.assign('/')))");
-        await other.HoldsAcrossLoadsAsync("!window.isOld && location.pathname === '/Login'");
 
         shop.Send(Signal.Kill);
         await shop.EndAsync();
@@ -155,6 +215,17 @@ public sealed class SamplePagesSpecs : IDisposable
         await ann.HoldsAsync("document.querySelector('#players').textContent.includes('left')");
         await ann.ReloadAsync();
         await ShowsAsync(ann, "#title", "ann wins!");
+
+        await bo.HoldsAcrossLoadsAsync("document.querySelector('#lobby').checkVisibility()");
+        await bo.RunAsync("(form => (form.game.value = 'friday', form.requestSubmit()))(document.querySelector('#lobby form'))");
+        await ShowsAsync(bo, "#notice", "There is already a game named friday. Choose another name.");
+        await bo.RunAsync("(form => (form.game.value = 'monday', form.requestSubmit()))(document.querySelector('#lobby form'))");
+        await ShowsAsync(bo, "#title", "Waiting for players");
+
+        // Another tab signs in as another player.
+        using var other = await browser.OpenAsync(Address);
+        await other.RunAsync("(form => (form.player.value = 'cy', form.requestSubmit()))(document.forms[0])");
+        await ShowsAsync(ann, "#me", "cy");
 
         async Task<BrowserTab> JoinAsync(string address, string name)
         {

@@ -24,10 +24,13 @@ auction.watch(({ price, bidder }) => {
 form.onsubmit = async event => {
   event.preventDefault();
   show("#error", "");
+  show("#waiting", `Your bid of ${form.amount.value} is waiting for the server…`);
   button.disabled = true;
   await auction.call("Bid", { bidder: form.bidder.value, amount: form.amount.valueAsNumber }).catch(error => show("#error", error.message));
+  show("#waiting", "");
   button.disabled = false;
 };
+form.oninput = () => show("#error", "");
 
 // The reply can arrive between the two clicks of a double click.
 button.onclick = event => { if (event.detail > 1) event.preventDefault(); };
