@@ -124,7 +124,8 @@ public sealed class BankSampleSpecs(PostgreSqlServer server) : IClassFixture<Pos
 
         await ann.HoldsAsync($"{Table}.startsWith('u1|u1|130')");
         await ShowsAsync(ann, "total", "2200");
-        Assert.Equal("2200", await ann.RunAsync("[...document.querySelectorAll('tbody td:last-child')].reduce((sum, cell) => sum + Number(cell.innerText), 0)"));
+        Assert.Equal(
+            "2200", await ann.RunAsync("[...document.querySelectorAll('tbody td:last-child')].reduce((sum, cell) => sum + Number(cell.innerText), 0)"));
 
         using var other = await SignInAsync(browser, address, "u3");
         await ShowsAsync(ann, "status", "Signed in as u3");

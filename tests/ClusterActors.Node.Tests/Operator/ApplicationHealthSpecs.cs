@@ -110,7 +110,8 @@ public sealed class ApplicationHealthSpecs
         var restarted = new ApplicationHealth(Rooms with { Silent = ["a"] }, Quiet with { Silent = ["a", "b"] });
 
         Assert.Equal(["Warning: The state of hubs and rooms is unknown: No reply"], Lines(failed));
-        Assert.StartsWith("Warning: The state of the jobs is unknown", Assert.Single(Lines(new(Rooms with { SetAside = null }, Quiet))), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Warning: The state of the jobs is unknown", Assert.Single(Lines(new(Rooms with { SetAside = null }, Quiet))), StringComparison.Ordinal);
         Assert.Equal(
             [
                 "Warning: b does not reply to requests about its hubs and rooms",
@@ -126,7 +127,8 @@ public sealed class ApplicationHealthSpecs
 
     private static string[] Lines(ApplicationHealth application, params string[] others)
     {
-        ServerView[] instances = [.. others.Prepend("a").Select(node => new ServerView(node, ServerState.Up, "10.0.0.1", 9292, 1, 300, new() { Release = "1" }))];
+        ServerView[] instances =
+            [.. others.Prepend("a").Select(node => new ServerView(node, ServerState.Up, "10.0.0.1", 9292, 1, 300, new() { Release = "1" }))];
         var health = FleetHealth.Of(new ViewReply(instances.Length, "a", 1, "a", instances), application: application);
         return [.. health.Problems.Select(problem => $"{problem.Level}: {problem.Sentence}")];
     }
