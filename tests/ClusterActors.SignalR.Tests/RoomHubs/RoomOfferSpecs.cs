@@ -46,12 +46,12 @@ public sealed class RoomOfferSpecs
         ["Cannot offer the call Put of the room CartRoom. A validation attribute on the parameter name"] =
             offer => Cart(offer).Call(([MaxLength(9)] string name, PageCaller _) => new Bank.Put(name, false)),
         ["Cannot offer the call Ping of the room PingRoom. Its [JsonDerivedType]"] = offer => offer.Room<PingRoom>(RoomIds.Any).Call<Ping>(),
-        ["Cannot offer the query Add of the room WordsRoom. It must be an IRoomQuery"] = offer => Words(offer).Watch<WatchedQuerySpecs.Add>(),
-        ["Cannot offer the query Lookup of the room WordsRoom. Only a synchronous query"] = offer => Words(offer).Watch<WatchedQuerySpecs.Lookup>(),
+        ["Cannot offer the query Add of the room WordsRoom. It must be an IRoomQuery"] = offer => Words(offer).Watch<QueryOfferSpecs.Add>(),
+        ["Cannot offer the query Lookup of the room WordsRoom. Only a synchronous query"] = offer => Words(offer).Watch<QueryOfferSpecs.Lookup>(),
         ["Cannot offer the query Find of the room WordsRoom. Watch offers it as a call too."] =
-            offer => Words(offer).Call<WatchedQuerySpecs.Find>().Watch<WatchedQuerySpecs.Find>(),
+            offer => Words(offer).Call<QueryOfferSpecs.Find>().Watch<QueryOfferSpecs.Find>(),
         ["Cannot offer the call Find of the room WordsRoom. Watch offers it as a call too."] =
-            offer => Words(offer).Watch<WatchedQuerySpecs.Find>().Call<WatchedQuerySpecs.Find>(),
+            offer => Words(offer).Watch<QueryOfferSpecs.Find>().Call<QueryOfferSpecs.Find>(),
         ["Cannot offer the view of the room CartRoom. The room has none."] = offer => Cart(offer).View(),
         ["Cannot offer the history of the room CartRoom. It is offered already."] = offer => Cart(offer).History<int>().History<string>(),
     };
@@ -60,7 +60,7 @@ public sealed class RoomOfferSpecs
     public async Task A_mistake_in_the_offers_fails_the_start_and_names_the_room_and_the_call()
     {
         await using var site = new RoomHubSite(
-            builder => builder.Services.AddRoom<Bank.CartRoom>().AddRoom<PingRoom>().AddRoom<WatchedQuerySpecs.WordsRoom>(), _ => { }).Build();
+            builder => builder.Services.AddRoom<Bank.CartRoom>().AddRoom<PingRoom>().AddRoom<QueryOfferSpecs.WordsRoom>(), _ => { }).Build();
 
         Assert.All(Mistakes, mistake => Assert.StartsWith(
             mistake.Key, Assert.Throws<InvalidOperationException>(() => site.App.MapRoomHub("/rooms", mistake.Value)).Message, StringComparison.Ordinal));
@@ -113,7 +113,7 @@ public sealed class RoomOfferSpecs
         Assert.Contains(site.Errors, line => line.StartsWith("Cannot write the types", StringComparison.Ordinal));
     }
 
-    private static RoomOffer Words(RoomOffers offer) => offer.Room<WatchedQuerySpecs.WordsRoom>(RoomIds.Any);
+    private static RoomOffer Words(RoomOffers offer) => offer.Room<QueryOfferSpecs.WordsRoom>(RoomIds.Any);
 
     private static RoomOffer Cart(RoomOffers offer) => offer.Room<Bank.CartRoom>(RoomIds.Own);
 }

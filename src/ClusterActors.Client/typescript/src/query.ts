@@ -60,10 +60,10 @@ function createSource(connection: HubConnectionLike, address: RoomAddress, name:
     },
     admit({ maxCallBytes, maxQueries }) {
       if (admitted.has(place)) return undefined;
-      if (maxCallBytes !== null && isLargerThan(maxCallBytes, callArguments(address, name, input)))
-        return tooLarge ??= refused(withCode(new Error("This is too large to send."), "too-large"));
       if (admitted.size >= maxQueries)
         return tooMany ??= reconnecting(withCode(new Error(`This page watches ${maxQueries} queries, which is the limit.`), "overloaded"));
+      if (maxCallBytes !== null && isLargerThan(maxCallBytes, callArguments(address, name, input)))
+        return tooLarge ??= refused(withCode(new Error("This is too large to send."), "too-large"));
       admitted.add(place);
       return undefined;
     },

@@ -13,7 +13,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>The queries that a hub offers with <c>Watch</c>, on the wire and in the .NET client.</summary>
-public sealed class WatchedQuerySpecs(WatchedQuerySpecs.Site site) : IClassFixture<WatchedQuerySpecs.Site>, IDisposable
+public sealed class QueryOfferSpecs(QueryOfferSpecs.Site site) : IClassFixture<QueryOfferSpecs.Site>, IDisposable
 {
     public sealed record Add(string Word) : IRoomCall;
 
