@@ -11,6 +11,12 @@ updates:
         patterns: ["Microsoft.*", "System.*"]
       opentelemetry:
         patterns: ["OpenTelemetry*"]
+  - package-ecosystem: npm
+    directories:
+      - /src/ClusterActors.Client/typescript
+      - /samples/Kanban/web
+    schedule:
+      interval: monthly
   - package-ecosystem: docker
     directory: /docker
     schedule:

@@ -34,18 +34,18 @@ jobs:
       matrix:
         parts: ${{ fromJSON(inputs.parts || '["test", "core", "format scripts smoke", "slow pg", "fleets", "packages"]') }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           # The last release is built from its commit.
           fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
-      - uses: actions/cache@v4
+      - uses: actions/cache@v6
         with:
           path: |
             ~/.nuget/packages
@@ -54,7 +54,7 @@ jobs:
       - if: ${{ !inputs.strict }}
         run: .ci/run ${{ matrix.parts }}
       - if: inputs.strict
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
       - if: inputs.strict
@@ -64,7 +64,7 @@ jobs:
           echo $$ | sudo tee /sys/fs/cgroup/cgroup.procs
           sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" .ci/run --strict ${{ matrix.parts }}
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: evidence ${{ matrix.parts }}
           path: |
@@ -87,7 +87,7 @@ jobs:
     env:
       COMPOSE_FILE: docker/${{ matrix.file }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - name: Create the secrets
@@ -120,13 +120,13 @@ jobs:
       matrix:
         os: [windows-2025, macos-15]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-dotnet@v4
+      - uses: actions/setup-dotnet@v6
         with:
           dotnet-version: 11.0.x
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - name: Test the store, replication, rooms and hubs
@@ -140,7 +140,7 @@ jobs:
           done
           exit "$status"
       - if: failure() || cancelled()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: evidence ${{ matrix.os }}
           path: artifacts/evidence
