@@ -14,11 +14,7 @@ public class RollForwardSpecs
     [Fact]
     public void The_programs_of_the_templates_run_on_a_newer_runtime()
     {
-        // A handler for the tool is a library, and runs on the tool's runtime.
-        var programs = Directory.GetFiles(Repository.PathOf("templates/content"), "*.csproj", SearchOption.AllDirectories)
-            .Select(File.ReadAllText)
-            .Where(project => !project.Contains("<EnableDynamicLoading>", StringComparison.Ordinal))
-            .ToList();
+        var programs = Directory.GetFiles(Repository.PathOf("templates/content"), "*.csproj", SearchOption.AllDirectories).Select(File.ReadAllText).ToList();
 
         Assert.NotEmpty(programs);
         Assert.All(programs, project => Assert.Contains("<RollForward>Major</RollForward>", project, StringComparison.Ordinal));

@@ -36,10 +36,6 @@ public sealed class PackageSpecs
         await DotnetAsync(["new", "clusteractors-client", "-o", "caller", .. ofTest]);
         Assert.Equal("Hello Bo, this is visit 2", await FirstLineAsync("run", "--project", "caller", "--", node.Manager.ToString()));
 
-        // AuctionSpecs runs the same code, as the sample.
-        await DotnetAsync(["new", "clusteractors-auction", "-o", "Auction", .. ofTest]);
-        await DotnetAsync("build", "Auction/Backend");
-
         Skip.IfNot(Browser.IsThere, "needs chromium");
         await using (var browser = Browser.Start())
         {

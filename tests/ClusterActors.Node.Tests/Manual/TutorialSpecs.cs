@@ -20,6 +20,7 @@ public sealed class TutorialSpecs
 
     [Theory]
     [InlineData("templates/content/handler/Shop-1/Shop-1.csproj")]
+    [InlineData("templates/content/react/Shop-1/Shop-1.csproj")]
     [InlineData("samples/Directory.Build.props")]
     [InlineData("tests/benchmarks/ClusterActors.Benchmarks.Application/ClusterActors.Benchmarks.Application.csproj")]
     [InlineData("docs/develop/aspnet-core.md")]
