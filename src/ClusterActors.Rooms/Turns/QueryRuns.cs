@@ -34,12 +34,16 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
         public long Update { get; set; }
     }
 
-    /// <summary>What the rules have said about a user in an update.</summary>
+    /// <summary>What the rules have said about a user in an update, and what the user's watches cost together.</summary>
     private sealed class Reader
     {
         public long Update { get; set; }
 
         public TopicValue? Denial { get; set; }
+
+        public long Rows { get; set; }
+
+        public long Bytes { get; set; }
     }
 
     /// <summary>The topic of one caller.</summary>
@@ -54,6 +58,9 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
         public Reader? Reader { get; set; }
 
         public Run? Run { get; set; }
+
+        /// <summary>What it adds to the cost of its <see cref="Reader"/>.</summary>
+        public (long Rows, long Bytes) Cost { get; set; }
 
         /// <summary>Whether no worker has a value of it. Any other must not wait, because the version of an update covers all values.</summary>
         public bool MayWait { get; set; }
@@ -116,6 +123,8 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
             }
 
             var value = DenialOf(watch, turn) ?? ResultOf(watch, turn);
+            if (value.Error is null && !IsWithinShare(watch))
+                value = Refuse(turn, watch.Reader);
             watch.MayWait = false;
             if (value.Error is not null)
                 Release(watch);
@@ -137,10 +146,13 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
             var watch = known.Remove(name, out var old) && old.AddedAt == addedAt ? old : new Watch(name, addedAt)
             {
                 Run = old?.Run,
+                Cost = old?.Cost ?? default,
                 MayWait = old?.MayWait ?? _update > 1,
             };
-            if (type.HasRules && watch.Topic.Caller is { Kind: CallerKind.User } user)
+            if (watch.Topic.Caller is { Kind: CallerKind.User } user)
                 watch.Reader = readers.GetValueOrDefault(user) ?? (readers[user] = new());
+            watch.Reader?.Rows += watch.Cost.Rows;
+            watch.Reader?.Bytes += watch.Cost.Bytes;
             _watches.Add(watch);
         }
 
@@ -221,12 +233,27 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
             _shared.TryAdd(run.Topic.Query, run);
     }
 
-    private TopicValue Refuse(RoomTurn turn)
+    private TopicValue Refuse(RoomTurn turn, Reader? user = null)
     {
-        var problem = $"A watched query is refused. {_runs} different ones read {_rows} rows and return {_bytes} bytes; "
-            + $"the limits are {MaxRuns}, {MaxRows} and {MaxBytes}. Watch fewer or smaller queries, or use StartingWith.";
-        context.Monitor.Failed(type, turn.Key.Id, "admit", problem);
+        var cause = user is null
+            ? $"{_runs} different ones read {_rows} rows and return {_bytes} bytes; the limits are {MaxRuns}, {MaxRows} and {MaxBytes}"
+            : $"Those of its user read {user.Rows} rows and return {user.Bytes} bytes; the limits for one user are {MaxRows / 2} and {MaxBytes / 2}";
+        context.Monitor.Failed(type, turn.Key.Id, "admit", $"A watched query is refused. {cause}. Watch fewer or smaller queries, or use StartingWith.");
         return Overloaded;
+    }
+
+    /// <summary>One user must leave half of the room's limits to the others. The server and anonymous users are many callers each.</summary>
+    private static bool IsWithinShare(Watch watch)
+    {
+        Charge(watch, (watch.Run!.Rows, watch.Run.Bytes));
+        return watch.Topic.Caller.User is null || watch.Reader is { Rows: <= MaxRows / 2, Bytes: <= MaxBytes / 2 };
+    }
+
+    private static void Charge(Watch watch, (long Rows, long Bytes) cost)
+    {
+        watch.Reader?.Rows += cost.Rows - watch.Cost.Rows;
+        watch.Reader?.Bytes += cost.Bytes - watch.Cost.Bytes;
+        watch.Cost = cost;
     }
 
     private static TopicValue Attach(Watch watch, Run run)
@@ -244,6 +271,7 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
             Unshare(run);
         }
 
+        Charge(watch, default);
         watch.Run = null;
     }
 

@@ -210,13 +210,30 @@ public sealed class WatchedQuerySpecs : IAsyncLifetime
         const int Bytes = 500_000;
         var count = (int)(QueryRuns.MaxBytes / Bytes) + 1;
         for (var index = 0; index < count; index++)
-            await _page.WatchAsync(new("large", Bytes + index));
+            await _page.WatchAsync(new("large", Bytes + index), $"user{index}");
 
         var refusal = await Assert.ThrowsAsync<RoomException>(() => _page.ShownAsync(new("count")));
-        await _page.StopAsync(new("large", Bytes), "ann");
+        await _page.StopAsync(new("large", Bytes), "user0");
 
         Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code));
         Assert.Equal("4", await _page.ShownAsync(new("count")));
+    }
+
+    [Fact]
+    public async Task One_user_cannot_use_up_the_queries_of_a_room()
+    {
+        const int Bytes = 500_000;
+        var count = (int)(QueryRuns.MaxBytes / 2 / Bytes);
+        for (var index = 0; index < count; index++)
+            await _page.WatchAsync(new("large", Bytes + index));
+        var further = new Ask("large", Bytes + count);
+
+        var refusal = await Assert.ThrowsAsync<RoomException>(() => _page.ShownAsync(further));
+        await _page.WatchAsync(further, "bob");
+        await _page.StopAsync(new("large", Bytes), "ann");
+
+        Assert.Equal((RoomError.Overloaded, "overloaded"), (refusal.Error, refusal.Code));
+        Assert.Equal(further.Number, (await _page.ShownAsync(further)).Length);
     }
 
     [Fact]
