@@ -31,4 +31,14 @@ internal class ScanProgress
 
     /// <summary>About how many rows it has looked at.</summary>
     public long Rows { get; set; }
+
+    /// <summary>Notes a row that has met the scan's predicate.</summary>
+    public virtual void NoteMatch(object row)
+    {
+    }
+
+    /// <summary>Notes that the predicate has thrown, so that the result depends on a row that has not met it.</summary>
+    public virtual void NoteFailure()
+    {
+    }
 }

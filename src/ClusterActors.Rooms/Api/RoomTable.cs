@@ -126,10 +126,23 @@ public sealed class RoomTable<TRow> : IReadOnlyDictionary<string, TRow>, IRoomTa
     }
 
     /// <summary>Returns the position of the next row that meets a condition, or the number of rows.</summary>
-    private static int Next(ReadOnlySpan<TableRow> rows, int index, Func<TRow, bool>? predicate)
+    private static int Next(ReadOnlySpan<TableRow> rows, int index, Func<TRow, bool>? predicate, ScanProgress? scan)
     {
-        while (predicate is not null && index < rows.Length && !predicate((TRow)rows[index].Value))
-            index++;
+        if (predicate is null)
+            return index;
+        try
+        {
+            while (index < rows.Length && !predicate((TRow)rows[index].Value))
+                index++;
+        }
+        catch
+        {
+            scan?.NoteFailure();
+            throw;
+        }
+
+        if (index < rows.Length)
+            scan?.NoteMatch(rows[index].Value);
         return index;
     }
 
@@ -140,7 +153,7 @@ public sealed class RoomTable<TRow> : IReadOnlyDictionary<string, TRow>, IRoomTa
         foreach (var rows in table.From(prefix))
         {
             scan?.Rows += rows.Count;
-            for (var index = 0; (index = Next(rows, index, predicate)) < rows.Count; index++)
+            for (var index = 0; (index = Next(rows, index, predicate, scan)) < rows.Count; index++)
             {
                 if (!rows[index].Key.StartsWith(prefix, StringComparison.Ordinal))
                     yield break;

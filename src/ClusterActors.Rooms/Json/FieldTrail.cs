@@ -28,6 +28,9 @@ internal sealed class FieldTrail(FieldWalks walks)
     private bool _isRecording;
     private bool _matches;
 
+    /// <summary>The size of the trail.</summary>
+    public int Bytes => (_references.Count * IntPtr.Size) + _numbers.Count;
+
     /// <summary>Replaces the trail with that of a state.</summary>
     /// <param name="state">The state.</param>
     /// <param name="maxBytes">Ends the walk through a state that refers to more than its data.</param>

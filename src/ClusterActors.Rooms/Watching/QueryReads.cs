@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ClusterActors.Rooms.Api;
 using ClusterActors.Rooms.Json;
 using ClusterActors.Rooms.Primitives;
@@ -12,23 +13,31 @@ internal sealed record TableChanges(RowChange[]? Rows, bool ChangesCount)
     private const int MaxRows = 2000;
 
     /// <returns><see langword="null"/> if nothing differs.</returns>
-    public static TableChanges? Between(RowTree before, RowTree after) => before != after && RowTree.Diff(before, after).Take(MaxRows + 1).ToArray() is [_, ..] rows
-        ? new(rows.Length > MaxRows ? null : rows, before.Count != after.Count)
-        : null;
+    public static TableChanges? Between(RowTree before, RowTree after) =>
+        before != after && RowTree.Diff(before, after).Take(MaxRows + 1).ToArray() is [_, ..] rows
+            ? new(rows.Length > MaxRows ? null : rows, before.Count != after.Count)
+            : null;
 }
 
 /// <summary>What one run of a watched query has read. It decides whether a change can affect the result (R23).</summary>
 /// <remarks>
 /// A predicate stands for the rows that it matches only while its captured variables keep the values that they had when the scan began. A loop's
 /// counter or a set of seen items does not. Such a scan counts as a read of the whole table, and so do more reads than are worth testing.
+/// <para>
+/// A scan remembers the rows that it has matched, and does not test them again. A predicate that reads the system clock would then deny a row
+/// that it has accepted, and the row would stay in the result after its removal.
+/// </para>
 /// <para>A query can use several threads, so the notes take a lock.</para>
 /// </remarks>
 /// <param name="caller">The user for whom the query runs.</param>
 /// <param name="closures">The code that walks captured variables.</param>
 internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryReads
 {
-    private sealed class Scan : ScanProgress
+    private sealed class Scan(QueryReads reads) : ScanProgress
     {
+        // The hash codes of the objects that have matched. Without them, any earlier row may have.
+        private List<int>? _matched = [];
+
         public required int Table { get; init; }
 
         public required string Prefix { get; init; }
@@ -42,8 +51,22 @@ internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryRe
 
         public bool Includes(RowChange change) => change.Key.StartsWith(Prefix, StringComparison.Ordinal)
             && (StoppedAt is null || string.CompareOrdinal(change.Key, StoppedAt) <= 0)
-            && (Matches is null || (change.Before is { } before && Matches(before)) || (change.After is { } after && Matches(after)));
+            && (Matches is null || (change.Before is { } before && MayHaveMatched(before)) || (change.After is { } after && Matches(after)));
+
+        public override void NoteMatch(object row)
+        {
+            if (++reads._matches > MaxMatches)
+                _matched = null;
+            _matched?.Add(RuntimeHelpers.GetHashCode(row));
+        }
+
+        public override void NoteFailure() => _matched = null;
+
+        private bool MayHaveMatched(object row) => _matched?.Contains(RuntimeHelpers.GetHashCode(row)) != false;
     }
+
+    /// <summary>How many matches the scans of a run remember together.</summary>
+    public const int MaxMatches = 16_384;
 
     private const int MaxKeys = 2000;
     private const int MaxScans = 500;
@@ -54,6 +77,8 @@ internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryRe
     private HashSet<(int Table, string Key)>? _keys;
     private HashSet<int>? _counted;
     private HashSet<int>? _whole;
+    private long _matches;
+    private int _capturedBytes;
 
     public string? Caller => caller;
 
@@ -99,14 +124,16 @@ internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryRe
     {
         lock (_scans)
         {
-            var trail = predicate is null || _scans.Count >= MaxScans ? null : new FieldTrail(closures);
-            if (_scans.Count >= MaxScans || trail?.TryRecord(predicate!, MaxCapturedBytes) == false)
+            var isWhole = _scans.Count >= MaxScans || IsWhole(table);
+            var trail = predicate is null || isWhole ? null : new FieldTrail(closures);
+            if (isWhole || trail?.TryRecord(predicate!, MaxCapturedBytes - _capturedBytes) == false)
             {
                 NoteWhole(table);
                 return _others;
             }
 
-            _scans.Add(new Scan { Table = table, Prefix = prefix, Matches = matches, Captured = trail is null ? null : (trail, predicate!) });
+            _capturedBytes += trail?.Bytes ?? 0;
+            _scans.Add(new Scan(this) { Table = table, Prefix = prefix, Matches = matches, Captured = trail is null ? null : (trail, predicate!) });
             return _scans[^1];
         }
     }
@@ -116,9 +143,16 @@ internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryRe
     {
         foreach (var scan in _scans.Where(scan => !scan.IsIntact))
             NoteWhole(scan.Table);
+        if (_whole is null)
+            return;
+
+        // A predicate keeps all variables of its closure alive, and those can be as large as the table.
+        _others.Rows += _scans.Where(scan => IsWhole(scan.Table)).Sum(scan => scan.Rows);
+        _scans.RemoveAll(scan => IsWhole(scan.Table));
+        _keys = _keys?.Where(key => !IsWhole(key.Table)).ToHashSet();
     }
 
-    /// <summary>Returns whether changes of rows can affect the result. It runs the query's predicates, so it must be the room's <see cref="Room.Reads"/>.</summary>
+    /// <summary>Returns whether changes can affect the result. It runs predicates, so it must be the room's <see cref="Room.Reads"/>.</summary>
     /// <remarks>What a predicate reads for the first time here is noted as if the run had read it.</remarks>
     public bool IsAffectedBy(ReadOnlySpan<TableChanges?> changes)
     {
@@ -159,7 +193,9 @@ internal sealed class QueryReads(string? caller, FieldWalks closures) : IQueryRe
 
     private void NoteWhole(int table) => (_whole ??= []).Add(table);
 
-    private bool HasRead(int table, TableChanges changed) => _whole?.Contains(table) == true
+    private bool IsWhole(int table) => _whole?.Contains(table) == true;
+
+    private bool HasRead(int table, TableChanges changed) => IsWhole(table)
         || (changed.ChangesCount && _counted?.Contains(table) == true)
         || (_keys is not null && HasKey(_keys, table, changed.Rows));
 

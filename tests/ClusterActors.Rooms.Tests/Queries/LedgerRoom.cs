@@ -37,6 +37,12 @@ public class LedgerRoom(ILogger<LedgerRoom>? logger = null) : Room<Ledger>, IRoo
         "catches", "labels", "cleared-set",
     ];
 
+    /// <summary>Stands for <c>DateTime.UtcNow</c>, by the id of the room.</summary>
+    public static ConcurrentDictionary<string, int> Clocks { get; } = new();
+
+    /// <summary>What the query "ranked" has built to sort its rows, by the id of the room.</summary>
+    public static ConcurrentDictionary<string, WeakReference> Rankings { get; } = new();
+
     public static int RunsOf(string room, Ask query) => Runs.GetValueOrDefault((room, query));
 
     public bool Allows(string? user, RoomAccess access) => !State.Banned.Contains($"{user}") && !State.Banned.Contains($"{user} {access}");
@@ -88,6 +94,8 @@ public class LedgerRoom(ILogger<LedgerRoom>? logger = null) : Room<Ledger>, IRoo
             "labels" => Show(_entries.Where(each => each.Labels?.Any(label => label == query.Text) == true)),
             "time" => [$"{Now.Year} {_entries.ContainsKey("none")}"],
             "throws" => Show(_entries.Where(each => 10 / each.Amount > 100)),
+            "unexpired" => [$"{_entries.Where(each => each.Amount > Clocks.GetValueOrDefault(Id)).Count()}"],
+            "ranked" => Ranked(number),
             "large" => [new string('x', number)],
             _ => WithVariables(query),
         };
@@ -96,6 +104,15 @@ public class LedgerRoom(ILogger<LedgerRoom>? logger = null) : Room<Ledger>, IRoo
     protected override Ledger Initial() => new(0, []);
 
     private static IEnumerable<string> Show(IEnumerable<Entry> entries) => entries.Select(entry => $"{entry.Id}={entry.Amount}");
+
+    // Both lambdas share one closure.
+    private IEnumerable<string> Ranked(int group)
+    {
+        var found = _entries.Where(each => each.Group == group).ToList();
+        var ranking = found.ToDictionary(each => each.Id, each => each.Amount);
+        Rankings[Id] = new(ranking);
+        return Show(found.OrderBy(each => ranking[each.Id]).Take(1));
+    }
 
     // These predicates capture variables that change.
     private List<string> WithVariables(Ask query)

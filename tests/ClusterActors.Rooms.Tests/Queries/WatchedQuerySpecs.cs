@@ -137,6 +137,43 @@ public sealed class WatchedQuerySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_removed_row_leaves_a_result_although_it_has_stopped_matching_by_the_system_clock()
+    {
+        await _page.CallAsync(new Change([new("c1", 1, 9)]));
+        LedgerRoom.Clocks[_room.Id] = 5;
+        await _page.WatchAsync(new("unexpired"));
+        Assert.Equal("1", await _page.ShownAsync(new("unexpired")));
+        LedgerRoom.Clocks[_room.Id] = 10;
+
+        await _page.CallAsync(new Change([new("c1", 1, -1)]));
+
+        Assert.Equal("0", await _page.ShownAsync(new("unexpired")));
+    }
+
+    [Fact]
+    public void A_scan_with_too_many_matches_to_remember_is_affected_by_each_row_that_was_there()
+    {
+        var reads = new QueryReads(caller: null, new(followsDelegates: true));
+        var scan = reads.NoteScan(table: 0, prefix: "", predicate: null, matches: static _ => false);
+        var rows = Enumerable.Range(0, QueryReads.MaxMatches + 1).Select(_ => new object()).ToList();
+        rows.ForEach(scan.NoteMatch);
+        reads.End();
+
+        Assert.True(reads.IsAffectedBy([new([new("last", Before: rows[^1], After: null)], ChangesCount: true)]));
+        Assert.False(reads.IsAffectedBy([new([new("new", Before: null, After: new())], ChangesCount: true)]));
+    }
+
+    [Fact]
+    public async Task A_watch_does_not_keep_what_its_query_has_built_after_a_scan()
+    {
+        await _page.WatchAsync(new("ranked", 1));
+
+        GC.Collect();
+
+        Assert.False(LedgerRoom.Rankings[_room.Id].IsAlive);
+    }
+
+    [Fact]
     public async Task A_query_follows_a_field_of_its_room()
     {
         var room = _rooms.Runtime.Get<BumpedRoom>("a");
