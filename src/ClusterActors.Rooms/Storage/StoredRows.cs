@@ -129,7 +129,7 @@ internal sealed class StoredRows(RoomKey room, Func<RoomKey, Task<StoredRoom?>> 
         if (cursor.Reading is not { } reading)
             return false;
 
-        // A large room must not keep a thread of the pool for all of its segments.
+        // A store may reply immediately, and a merge must not continue in the actor that has started it.
         var stored = await reading.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var number = cursor.NextSegment++;
         ReadAhead(cursor);

@@ -51,8 +51,12 @@ internal sealed class TableLoader(RoomContext context, LoadResult room, Immutabl
             if (table < 0)
                 continue;
             rows[table].Add(new(row.Key, Read(table, row), row.Bytes));
-            if (reported - (left -= row.Bytes) > RowSegment.MaxBytes)
-                progress(reported = left);
+            if (reported - (left -= row.Bytes) <= RowSegment.MaxBytes)
+                continue;
+            progress(reported = left);
+
+            // The rest goes to the end of the pool's queue, so that large rooms do not keep all threads.
+            await Task.Yield();
         }
 
         foreach (var (format, found) in formats.Zip(rows))

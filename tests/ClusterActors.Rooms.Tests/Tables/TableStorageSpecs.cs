@@ -1,8 +1,10 @@
 using System.Text.RegularExpressions;
 using ClusterActors.Rooms.Alarms;
+using ClusterActors.Rooms.Classes;
 using ClusterActors.Rooms.Requests;
 using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Tables;
+using ClusterActors.Rooms.Types;
 using ClusterActors.Testing;
 using ClusterActors.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
@@ -259,6 +261,17 @@ public partial class TableStorageSpecs
 
         Assert.DoesNotContain(first, (await shelf.LogAsync()).Runs);
         Assert.Equal((3, 4), await shelf.ReadAsync(room => (room.Books.Count, room.Notes.Count)));
+    }
+
+    [Fact]
+    public async Task A_hot_reload_cannot_change_which_tables_a_room_has()
+    {
+        await using var shelf = new Shelf();
+        var types = shelf.Rooms.Runtime.Types;
+        types.Reload(_ => { });
+        types.Of(typeof(ShelfRoom)).Code = new RoomCode(RoomClass.Of(typeof(NotesRoom)), types.Json);
+
+        Assert.Equal("The room ShelfRoom has other tables, which needs a restart.", Assert.Throws<ArgumentException>(() => types.Reload(_ => { })).Message);
     }
 
     [Fact]
