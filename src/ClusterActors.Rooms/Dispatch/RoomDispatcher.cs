@@ -378,7 +378,7 @@ internal sealed class RoomDispatcher : IDisposable
         // Alarms and timers take turns with calls, so that neither can starve the other. A deletion makes them pointless.
         var next = _mailbox.Next;
         var request = _due.IsDue && !_lastTurnWasDue && next?.Body.Kind != RequestKind.Delete ? null : next;
-        if (Loaded.IsStarted && _watchers is { HasStaleViews: true } && !((next is not null || _due.IsDue) && _watchers.Queries.Yields(Context.Clock)))
+        if (Loaded.IsStarted && _watchers is { HasStaleViews: true } && !(IsSynchronous(request) && _watchers.Queries.Yields(Context.Clock)))
         {
             var turn = Loaded.NewViewTurn(_watchers.TakeStale(), Outbox.Durable);
             turn.Queries = _watchers.Queries.Take();
@@ -409,6 +409,10 @@ internal sealed class RoomDispatcher : IDisposable
             _turns.Start(turn);
         }
     }
+
+    // Only such a call goes before the watched queries, because any other could hold up the results of earlier calls for long.
+    private bool IsSynchronous(RoomRequest? request) =>
+        request?.Body is HandlerRequest call && Loaded.Type.MethodsByName.GetValueOrDefault(call.Name) is { CanAwait: false };
 
     private bool TryAnswerWithoutTurn(RoomRequest request)
     {

@@ -176,6 +176,14 @@ internal sealed class RoomMonitor : IDisposable
         type.Name,
         service.Name);
 
+    public void CannotTrackQueries(RoomType type, string field) => _throttle.Log(
+        _log,
+        LogLevel.InfoLevel,
+        $"room {type.Name} untracked",
+        "Rooms of the type {RoomType} run all watched queries after each turn, because their field {Field} can change. Get a service from CallServices",
+        type.Name,
+        field);
+
     public void ThreadsBlocked(int threads) => _throttle.Log(
         _log,
         LogLevel.WarningLevel,

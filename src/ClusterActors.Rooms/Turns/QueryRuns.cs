@@ -171,6 +171,8 @@ internal sealed class QueryRuns(RoomContext context, RoomType type)
         _changes = _changesAll ? [] : [.. _tables.Zip(turn.Rows, TableChanges.Between)];
         _changesRows = Array.Exists(_changes, static changed => changed is not null);
         (_code, _state, _tables) = (code, state, turn.Rows);
+        if (!isSameCode && code is { UntrackedField: { } field, Tables.Count: > 0 })
+            context.Monitor.CannotTrackQueries(type, field);
     }
 
     private TopicValue? DenialOf(Watch watch, RoomTurn turn)

@@ -10,7 +10,7 @@ namespace ClusterActors.Rooms.Watching;
 internal sealed record QueryUpdate(ImmutableDictionary<string, long> Topics, bool FollowsTurn);
 
 /// <summary>Decides when a room updates its watched queries. It belongs to the <see cref="RoomWatchers"/>.</summary>
-/// <remarks>After a long update, waiting calls get as much time as it has taken. Their changes share the next update, so queries cannot starve calls.</remarks>
+/// <remarks>After a long update, synchronous calls get as much time as it has taken, and share the next one. Any other turn alternates with updates.</remarks>
 internal sealed class WatchedQueries
 {
     private static readonly long LongUpdate = Stopwatch.Frequency / 500;
