@@ -14,7 +14,7 @@ internal sealed class RoomTableAnalyzer : DiagnosticAnalyzer
     private static readonly DiagnosticDescriptor Undeclared = new(
         "CLA006",
         "A table is not declared correctly",
-        "The table {0} must be a readonly instance field with a name. Write: [RoomTable(\"name\")] private readonly RoomTable<{1}> {0} = new();",
+        "The table {0} must be a readonly instance field with a name, as in: [RoomTable(\"name\")] private readonly RoomTable<{1}> {0} = new()",
         "Usage",
         DiagnosticSeverity.Error,
         isEnabledByDefault: true);

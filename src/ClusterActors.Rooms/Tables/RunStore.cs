@@ -2,6 +2,7 @@ using ClusterActors.Actors.Data;
 using ClusterActors.Rooms.Context;
 using ClusterActors.Rooms.Records;
 using ClusterActors.Rooms.Storage;
+using ClusterActors.Rooms.Time;
 
 namespace ClusterActors.Rooms.Tables;
 
@@ -96,6 +97,6 @@ internal sealed class RunStore(RoomContext context, RoomStorage room, Func<bool>
         }
     }
 
-    private CancellationTokenSource NewTimeout() =>
+    private ClockTimeout NewTimeout() =>
         mayAct() ? context.Clock.NewTimeout(context.Options.CurrentCallTimeout) : throw new OperationCanceledException("The room is stopping.");
 }
