@@ -51,9 +51,14 @@ internal sealed class EntryImport(ExportFile file, IReadOnlyList<ExportedStore> 
     /// <param name="cancellation">Cancels the import.</param>
     public async Task WriteAsync(ImportTarget target, bool? overwrite, Action progress, CancellationToken cancellation)
     {
+        var kept = new KeptRooms(target);
         await foreach (var batch in BatchesAsync(ReadInStagesAsync(cancellation), _ => { }, cancellation))
         {
-            await WriteBatchAsync(target, [.. batch.Select(item => item.Entry)], overwrite, cancellation);
+            FileEntry[] entries = [.. batch.Select(item => item.Entry)];
+            if (overwrite == false)
+                entries = await kept.FilterAsync(entries, cancellation);
+            Counts.Different += batch.Count - entries.Length;
+            await WriteBatchAsync(target, entries, overwrite, cancellation);
             progress();
         }
     }

@@ -43,6 +43,13 @@ internal sealed class ImportTarget(TransferFleet fleet, string? origin) : IAsync
         },
         cancellation);
 
+    /// <summary>Tests the value of each key, with the index of that key. Returns false for a key without a value.</summary>
+    public Task<bool[]> TestAsync(IReadOnlyList<string> keys, Func<int, ReadOnlyMemory<byte>, bool> test, CancellationToken cancellation) => RunAsync<bool>(
+        keys,
+        index => new StoreRequest(0, StoreOperation.Get, StoreRequest.AnyPartition, Encoding.UTF8.GetBytes(keys[index])),
+        (index, response) => response.Status switch { StoreStatus.Done => test(index, response.Value), StoreStatus.NotFound => false, _ => null },
+        cancellation);
+
     /// <summary>Writes the entries, each with its remaining lifetime. Returns false for those whose condition did not hold.</summary>
     public Task<bool[]> PutAsync(IReadOnlyList<ImportWrite> writes, CancellationToken cancellation) => RunAsync<bool>(
         [.. writes.Select(write => write.Entry.Key)],

@@ -12,6 +12,8 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
 {
     private const string Saved = """{"format":1,"state":7}""";
     private const string Visited = """{"format":1}""";
+    private const string WithRun = """{"format":6,"tables":{"sizes":{"t":[1,9]},"recent":[],"hidesSince":0,"runs":[["r",1,9,0]],"garbage":[]}}""";
+    private const string WithHistory = """{"format":5,"history":{"id":"h","origin":65,"first":65,"archived":128,"recent":[]}}""";
 
     private readonly ScratchFolder _folder = new();
     private readonly MockFleet _fleet = new();
@@ -136,6 +138,45 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
         _fleet.Entries[Key] = (inFleet, 0);
 
         Assert.Equal((exitCode, expected ?? inFleet), ((await ImportAsync()).Code, _fleet.Entries[Key].Value));
+    }
+
+    [Theory]
+    [InlineData(WithRun, "old/000000000000", false)]
+    [InlineData(WithRun, "r/000000000000", true)]
+    [InlineData(WithHistory, "h/000000000001", false)]
+    [InlineData(WithHistory, "h/000000000041", true)]
+    [InlineData(WithHistory, "old/000000000041", false)]
+    [InlineData(Visited, "old/000000000000", true)]
+    [InlineData("""{"format":99}""", "old/000000000000", true)]
+    [InlineData(null, "old/000000000000", true)]
+    public async Task A_room_that_is_kept_gets_back_no_segment_that_it_has_given_up(string? inFleet, string name, bool isWritten)
+    {
+        const string Key = "$rooms/state/chat/a}/b";
+        var segment = $"$rooms/state/~history/{{{Key}}}/{name}";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, Saved, 0), (segment, "{}", 0)]));
+        if (inFleet is not null)
+            _fleet.Entries[Key] = (inFleet, 0);
+
+        Assert.Equal((0, isWritten), ((await ImportAsync("--missing-only")).Code, _fleet.Entries.ContainsKey(segment)));
+
+        Assert.Equal(inFleet is null or Visited ? Saved : inFleet, _fleet.Entries[Key].Value);
+    }
+
+    [Fact]
+    public async Task A_room_that_is_deleted_during_the_import_does_not_come_back_without_its_segments()
+    {
+        const string Key = "$rooms/state/chat/a";
+        const string Segment = $"$rooms/state/~history/{{{Key}}}/old/000000000000";
+        await WriteFleetAsync(FilePath, ("fleet/0", [(Key, Saved, 0), ("$rooms/state/~history/z", "{}", 0), (Segment, "{}", 0)]));
+        _fleet.Entries[Key] = (WithRun, 0);
+        _fleet.Intercept = (_, request, execute) =>
+        {
+            if (request.Operation == StoreOperation.Put && request.Key.Span.EndsWith("/z"u8))
+                _fleet.Entries[Key] = (Visited, 0);
+            return execute();
+        };
+
+        Assert.Equal((0, Visited), ((await ImportAsync("--missing-only")).Code, _fleet.Entries[Key].Value));
     }
 
     [Theory]
