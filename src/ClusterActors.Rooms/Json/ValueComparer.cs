@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ClusterActors.Rooms.Api;
 
 namespace ClusterActors.Rooms.Json;
 
@@ -200,7 +201,10 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
         var type = value.GetType();
         var shape = ShapeOf(value.GetType());
         var isCollection = shape.Kind is JsonTypeInfoKind.Enumerable or JsonTypeInfoKind.Dictionary;
-        if (type != copy.GetType() && !(IsExchangeable(type) && value is IEnumerable and not string && copy is IEnumerable))
+
+        // A reply or a call can carry the rows of a table. A state or a row would keep the table itself, which goes on changing.
+        var isSentTable = value is IRoomTable && trail.Mutable is null;
+        if (type != copy.GetType() && !((isSentTable || IsExchangeable(type)) && value is IEnumerable and not string && copy is IEnumerable))
             return new(
                 "",
                 $"is a {type.Name} and would come back as a {copy.GetType().Name}. Declare it with its own type, or add [JsonDerivedType] to its base type");

@@ -11,6 +11,27 @@ public sealed class TestRoomTableSpecs
 
     private sealed record Mine : IRoomQuery<string[]>;
 
+    private sealed record All : IRoomQuery<IReadOnlyDictionary<string, Chore>>;
+
+    private sealed record Keep : IRoomCall;
+
+    private sealed record Kept(IReadOnlyDictionary<string, Chore>? Chores);
+
+    [Room("kept")]
+    private sealed class KeepingRoom : Room<Kept>
+    {
+        [RoomTable("chores")]
+        private readonly RoomTable<Chore> _chores = new();
+
+        public void Handle(Add call) => _chores.Put(call.Key, call.Chore);
+
+        public IReadOnlyDictionary<string, Chore> Handle(All query) => _chores;
+
+        public void Handle(Keep call) => Save(new(_chores));
+
+        protected override Kept Initial() => new(Chores: null);
+    }
+
     [Room("chores")]
     private sealed class ChoresRoom : Room<int>, IMigrateState
     {
@@ -44,6 +65,18 @@ public sealed class TestRoomTableSpecs
         Assert.Equal([new("B", new("sweep", "ann")), new("a", large)], (await room.GetRowsAsync<Chore>("chores")).ToList());
         Assert.Equal(["sweep"], await room.As("ann").CallAsync(new Mine()));
         await Assert.ThrowsAsync<ArgumentException>(() => room.GetRowsAsync<Chore>("chore"));
+    }
+
+    [Fact]
+    public async Task A_table_can_be_a_reply_but_no_part_of_a_state()
+    {
+        await using var room = TestRoom.Start<KeepingRoom>();
+        await room.CallAsync(new Add("b", new("sweep")));
+        await room.CallAsync(new Add("a", new("cook")));
+
+        Assert.Equal([new("a", new("cook")), new("b", new("sweep"))], (await room.CallAsync(new All())).ToList());
+        var failure = await Assert.ThrowsAsync<RoomException>(async () => await room.CallAsync(new Keep()));
+        Assert.Contains("Kept.Chores is a RoomTable", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
