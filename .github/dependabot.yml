@@ -14,7 +14,7 @@ updates:
   - package-ecosystem: npm
     directories:
       - /src/ClusterActors.Client/typescript
-      - /samples/Kanban/web
+      - /samples/Tracker/web
     schedule:
       interval: monthly
   - package-ecosystem: docker
