@@ -6,7 +6,7 @@ using Microsoft.AspNetCore.SignalR;
 
 namespace ClusterActors.Benchmarks.Application;
 
-/// <summary>The site as the README writes it. No other file names ClusterActors, so the peer loads none of its assemblies.</summary>
+/// <summary>The site as the README writes it. The peer runs no code that names ClusterActors, so it loads none of its assemblies.</summary>
 internal static class FleetSite
 {
     public static WebApplication Build(WebApplicationBuilder builder)
@@ -19,6 +19,7 @@ internal static class FleetSite
                 hubs.MapHub<RoomHub>("/hubs/auction");
                 hubs.MapHub<LotRoomHub>("/hubs/lot");
                 hubs.MapHub<PersonalLotRoomHub>("/hubs/personal");
+                hubs.MapHub<TableLotRoomHub>("/hubs/table");
             });
         }
         else
@@ -29,7 +30,9 @@ internal static class FleetSite
         builder.Services.AddRoom<AuctionRoom>();
         builder.Services.AddRoom<LotRoom>();
         builder.Services.AddRoom<PersonalLotRoom>();
+        builder.Services.AddRoom<TableLotRoom>();
         builder.Services.AddRoom<DocumentRoom>();
+        builder.Services.AddRoom<WorkspaceRoom>();
         builder.Services.AddHealthChecks().AddClusterActors();
         if (builder.Configuration["fleet"] is { } connectionString)
             builder.Services.AddClusterActorsPostgreSql(connectionString);
@@ -40,6 +43,8 @@ internal static class FleetSite
             app.MapHub<RoomHub>("/hubs/auction");
             app.MapHub<LotRoomHub>("/hubs/lot");
             app.MapHub<PersonalLotRoomHub>("/hubs/personal");
+            app.MapHub<TableLotRoomHub>("/hubs/table");
+            FleetTracker.Map(app);
         }
 
         Documents.Map(app, id => RoomOf(id).CallAsync(new ReadDocument()), (id, text) => RoomOf(id).CallAsync(new WriteDocument(text)));
@@ -147,6 +152,42 @@ internal sealed class PersonalLotRoom : Room<Lot>, IRoomView<PersonalLot>
     }
 
     protected override Lot Initial() => Lot.Initial();
+}
+
+[Authorize]
+internal sealed class TableLotRoomHub(IRooms rooms) : Hub
+{
+    public IAsyncEnumerable<RoomChange> Watch(string lot, CancellationToken cancel) => RoomOf(lot).WatchChangesAsync(new ReadLot(), cancel);
+
+    public Task<decimal> Bid(string lot, decimal amount, string key) => RoomOf(lot).CallOnceAsync(new Bid(amount), key);
+
+    private IRoomRef RoomOf(string lot) => rooms.Get<TableLotRoom>(lot).As(Context.UserIdentifier);
+}
+
+internal sealed record ReadLot : IRoomQuery<Lot>;
+
+/// <summary>Its pages see the same as those of <see cref="LotRoom"/>. The state is the price, and the table has all offers, newest first.</summary>
+[Room("table-lot")]
+internal sealed class TableLotRoom : Room<decimal>
+{
+    private static readonly Lot Unsold = Lot.Initial();
+
+    [RoomTable("offers")]
+    private readonly RoomTable<Offer> _offers = new();
+
+    public Lot Handle(ReadLot read) => Unsold with { Price = State, Offers = [.. _offers.Values.Concat(Unsold.Offers).Take(Catalog.OfferCount)] };
+
+    public decimal Handle(Bid bid)
+    {
+        if (bid.Amount <= 0)
+            throw Refuse("Bid more than 0.");
+        Save(State + bid.Amount);
+        var id = _offers.Count + 1;
+        _offers.Put($"{int.MaxValue - id}", new Offer(id, Caller!, State, Now));
+        return State;
+    }
+
+    protected override decimal Initial() => 0;
 }
 
 internal sealed record ReadDocument : IRoomQuery<string>;

@@ -30,10 +30,12 @@ internal static class OrleansSite
             })));
         builder.Services.AddSignalR().AddStackExchangeRedis(builder.Configuration["redis"]!);
         builder.Services.AddHealthChecks();
+        SqlTracker.Add(builder, connectionString);
 
         var app = builder.Build();
         app.MapHub<GrainHub>("/hubs/auction");
         app.MapHub<LotGrainHub>("/hubs/lot");
+        SqlTracker.Map(app);
         Documents.Map(app, id => GrainOf(id).Read(), (id, text) => GrainOf(id).Write(text));
         return app;
 

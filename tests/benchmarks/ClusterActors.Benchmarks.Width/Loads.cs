@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using System.Text;
 using System.Text.Json;
 using ClusterActors.Actors.Data;
 using ClusterActors.Benchmarks.Hubs;
@@ -12,9 +13,19 @@ namespace ClusterActors.Benchmarks.Width;
 internal sealed class Loads(IServiceProvider services, int port)
 {
     private const int UsualKilobytes = 50;
+    private const int UsualRows = 5000;
 
     private readonly IRooms _rooms = services.GetRequiredService<IRooms>();
     private long _bytes;
+
+    // A message to a page arrives only if it contains this.
+    private volatile byte[] _expected = [];
+
+    public static Task<Load> ParseAsync(int rows)
+    {
+        var json = JsonSerializer.SerializeToUtf8Bytes(Enumerable.Range(0, rows).Select(Card.Of), JsonSerializerOptions.Web);
+        return Task.FromResult(new Load(() => Task.Run(() => Check(JsonSerializer.Deserialize<Card[]>(json, JsonSerializerOptions.Web)!.Length == rows))));
+    }
 
     public async Task<Load> QueryAsync<TRoom>(int kilobytes, int views = 0)
         where TRoom : Room
@@ -83,9 +94,9 @@ internal sealed class Loads(IServiceProvider services, int port)
 
     public Task<Load> FollowAsync(int readers) => ChangeAsync(2, new Say(1), readers, (room, _, stop) => room.WatchHistoryAsync<Line>(0, stop));
 
-    public async Task<Load> WatchingPagesAsync(int count)
+    public async Task<Load> WatchingPagesAsync(int count, int kilobytes = UsualKilobytes)
     {
-        var room = await FilledAsync<BoardRoom>(UsualKilobytes);
+        var room = await FilledAsync<BoardRoom>(kilobytes);
         var end = await OpenAsync(count, Watch("board", room.Id));
         return new(() => Arrivals.AfterAsync(count, () => room.CallAsync(new Vote()))) { End = end };
     }
@@ -108,6 +119,53 @@ internal sealed class Loads(IServiceProvider services, int port)
         var room = await FilledAsync<TextRoom>(kilobytes);
         var end = await OpenAsync(1, Watch("text", room.Id));
         return new(() => Arrivals.AfterAsync(1, () => room.CallAsync(new TypeLetter(isAtEnd)))) { Bytes = () => Interlocked.Read(ref _bytes), End = end };
+    }
+
+    public async Task<Load> RandomEditsAsync(int rows)
+    {
+        const int Edits = 2000;
+        var (room, random) = (await TableAsync(rows), new Random(1));
+        return new(EditAsync, Edits);
+
+        async Task EditAsync()
+        {
+            for (var edit = 0; edit < Edits; edit++)
+                await room.CallAsync(new VoteFor(random.Next(rows)));
+        }
+    }
+
+    public async Task<Load> EditBesideAsync(int queries)
+    {
+        var room = await TableAsync(UsualRows);
+        var end = await ReadAsync(queries, (index, stop) => room.WatchChangesAsync(new FindCards($"user-{1 + (index % 19)}", index), stop));
+        return new(() => room.CallAsync(new VoteFor(0))) { End = end };
+    }
+
+    public async Task<Load> QueryingPagesAsync(int count, bool areDifferent)
+    {
+        var (room, votes, number) = (await TableAsync(UsualRows), 0, 0);
+        var end = await OpenAsync(count, () => Stream(
+            "ClusterActors.Query", "table", room.Id, nameof(FindCards), new { owner = "user-0", page = areDifferent ? Interlocked.Increment(ref number) : 0 }));
+        return new(async () =>
+        {
+            _expected = Encoding.UTF8.GetBytes($$"""{"op":"replace","path":"/0/votes","value":{{++votes}}}""");
+            await Arrivals.AfterAsync(count, () => room.CallAsync(new VoteFor(0)));
+            _expected = [];
+        })
+        { End = end };
+    }
+
+    public async Task<Load> StartAsync(int rows)
+    {
+        var room = await TableAsync(rows);
+        return new(async () =>
+        {
+            for (var starts = TableRoom.Starts; starts == TableRoom.Starts;)
+            {
+                await Task.Delay(400);
+                Check(await room.CallAsync(new CountCards()) == rows);
+            }
+        });
     }
 
     public Task<Load> SendAsync(int senders, int targets, int each)
@@ -217,6 +275,14 @@ internal sealed class Loads(IServiceProvider services, int port)
         return room;
     }
 
+    private async Task<IRoomRef> TableAsync(int rows)
+    {
+        var room = _rooms.Get<TableRoom>(NewId()).AsServer();
+        for (var first = 0; first < rows; first += 2500)
+            await room.CallAsync(new AddCards(first, Math.Min(2500, rows - first)));
+        return room;
+    }
+
     private async Task<Load> ChangeAsync<T>(int kilobytes, IRoomCall change, int readers, Func<IRoomRef, int, CancellationToken, IAsyncEnumerable<T>> open)
     {
         var room = await FilledAsync<BoardRoom>(kilobytes);
@@ -225,14 +291,16 @@ internal sealed class Loads(IServiceProvider services, int port)
         return new(() => Arrivals.AfterAsync(readers, () => room.CallAsync(change))) { End = end };
     }
 
+    private Task<Func<Task>> OpenAsync(int count, byte[] first) => OpenAsync(count, () => first);
+
     /// <summary>Connects pages that send one message. It waits for the first message to each, and notes all later ones.</summary>
     /// <returns>What closes them.</returns>
-    private async Task<Func<Task>> OpenAsync(int count, byte[] first)
+    private async Task<Func<Task>> OpenAsync(int count, Func<byte[]> first)
     {
         var pages = await HubClients.ConnectAsync([port], count);
         await RepeatAsync(count, async index =>
         {
-            await pages[index].SendAsync(first);
+            await pages[index].SendAsync(first());
             await pages[index].ReceiveAsync();
         });
         pages.ForEach(page => _ = ListenAsync(page));
@@ -247,7 +315,8 @@ internal sealed class Loads(IServiceProvider services, int port)
             {
                 var message = await page.ReceiveAsync();
                 Interlocked.Add(ref _bytes, message.Length);
-                Arrivals.Note();
+                if (message.Span.IndexOf(_expected) >= 0)
+                    Arrivals.Note();
             }
         }
         catch (Exception failure) when (failure is WebSocketException or OperationCanceledException or ObjectDisposedException)

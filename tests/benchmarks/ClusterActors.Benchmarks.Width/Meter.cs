@@ -20,6 +20,9 @@ internal sealed record Load(Func<Task> Run, int Operations = 1)
 /// <param name="database">The process of PostgreSQL, whose CPU and that of its children count too.</param>
 internal sealed class Meter(int turns, int? database)
 {
+    /// <summary>What one operation has cost, and the bytes that it has written to files.</summary>
+    private readonly record struct Cost(double Amount, double Written);
+
     private static readonly TimeSpan TurnLength = TimeSpan.FromMilliseconds(60);
     private static readonly TimeSpan QuietTime = TimeSpan.FromMilliseconds(15);
 
@@ -28,7 +31,7 @@ internal sealed class Meter(int turns, int? database)
         foreach (var size in row.Sizes)
         {
             var (feature, floor) = (await row.Feature(size), await row.Floor(size));
-            List<(double Feature, double Floor)> pairs = [];
+            List<(Cost Feature, Cost Floor)> pairs = [];
             for (var turn = 0; turn <= turns; turn++)
                 pairs.Add((await CostAsync(feature), await CostAsync(floor)));
             await feature.End();
@@ -36,22 +39,32 @@ internal sealed class Meter(int turns, int? database)
 
             // The first pair has compiled the code.
             pairs.RemoveAt(0);
-            var ratio = Median(pairs.Select(pair => pair.Feature / pair.Floor));
-            var costs = $"{Median(pairs.Select(pair => pair.Feature)):N1} against {Median(pairs.Select(pair => pair.Floor)):N1}";
-            var subject = row.Subject.Replace("#", $"{size:N0}", StringComparison.Ordinal);
-            var goal = row.Goal is null ? "none" : $"<= {row.Goal}x";
-            var verdict = ratio > row.Goal ? "missed" : "met";
-            Console.WriteLine($"{row.Name}: {subject}, {costs} {(feature.Bytes is null ? "us" : "B")}|{ratio:F2}x|{goal}|{verdict}");
+            Print(row, size, pairs.ConvertAll(pair => (pair.Feature.Amount, pair.Floor.Amount)), feature.Bytes is null ? "us" : "B");
+            if (row.IsTotal)
+                Print(row, size, pairs.ConvertAll(pair => (pair.Feature.Written, pair.Floor.Written)), "B written");
         }
+    }
+
+    private static void Print(Row row, int size, List<(double Feature, double Floor)> pairs, string unit)
+    {
+        if (row.IsTotal)
+            pairs = [(pairs.Average(pair => pair.Feature), pairs.Average(pair => pair.Floor))];
+        var ratio = Median(pairs.Select(pair => pair.Feature / pair.Floor));
+        var costs = $"{Median(pairs.Select(pair => pair.Feature)):N1} against {Median(pairs.Select(pair => pair.Floor)):N1}";
+        var subject = row.Subject.Replace("#", $"{size:N0}", StringComparison.Ordinal);
+        var goal = row.Goal is null ? "none" : $"<= {row.Goal}x";
+        var verdict = ratio > row.Goal ? "missed" : "met";
+        Console.WriteLine($"{row.Name}: {subject}, {costs} {unit}|{ratio:F2}x|{goal}|{verdict}");
     }
 
     private static double Median(IEnumerable<double> values) => values.Order().ToList() is var sorted ? sorted[sorted.Count / 2] : 0;
 
-    private static double MicrosecondsOf(string process)
+    /// <summary>Returns a word of a process's file in <c>/proc</c>.</summary>
+    private static double NumberOf(string process, string file, int word)
     {
         try
         {
-            return double.Parse(File.ReadAllText($"/proc/{process}/schedstat").Split(' ')[0], CultureInfo.InvariantCulture) / 1000;
+            return double.Parse(File.ReadAllText($"/proc/{process}/{file}").Split()[word], CultureInfo.InvariantCulture);
         }
         catch (IOException)
         {
@@ -72,18 +85,22 @@ internal sealed class Meter(int turns, int? database)
         while (Environment.CpuUsage.TotalTime - before > QuietTime / 10);
     }
 
-    private double CpuMicroseconds() => Environment.CpuUsage.TotalTime.TotalMicroseconds + (database is null
-        ? 0
-        : File.ReadAllText($"/proc/{database}/task/{database}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries).Sum(MicrosecondsOf));
+    private string[] DatabaseProcesses() =>
+        database is null ? [] : File.ReadAllText($"/proc/{database}/task/{database}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
-    private async Task<double> CostAsync(Load load)
+    private double CpuMicroseconds() =>
+        Environment.CpuUsage.TotalTime.TotalMicroseconds + DatabaseProcesses().Sum(process => NumberOf(process, "schedstat", word: 0) / 1000);
+
+    private double WrittenBytes() => DatabaseProcesses().Append("self").Sum(process => NumberOf(process, "io", word: 3));
+
+    private async Task<Cost> CostAsync(Load load)
     {
         var total = load.Bytes ?? CpuMicroseconds;
-        var (before, started, runs) = (total(), Stopwatch.GetTimestamp(), 0);
+        var (written, before, started, runs) = (WrittenBytes(), total(), Stopwatch.GetTimestamp(), 0);
         for (; runs == 0 || Stopwatch.GetElapsedTime(started) < TurnLength; runs++)
             await load.Run();
         await UntilQuietAsync();
-        return (total() - before) / runs / load.Operations;
+        return new((total() - before) / runs / load.Operations, (WrittenBytes() - written) / runs / load.Operations);
     }
 }
 

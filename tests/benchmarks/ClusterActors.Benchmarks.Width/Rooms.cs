@@ -8,9 +8,10 @@ namespace ClusterActors.Benchmarks.Width;
 
 public sealed record Card(int Id, string Title, string Owner, int Votes)
 {
-    /// <summary>Returns cards of about 100 bytes each.</summary>
-    public static IEnumerable<Card> Many(int kilobytes) =>
-        Enumerable.Range(0, kilobytes * 10).Select(id => new Card(id, $"Card {id} says what to do next, and why".PadRight(50, '.'), $"user-{id % 20}", 0));
+    /// <summary>Returns a card of about 100 bytes.</summary>
+    public static Card Of(int id) => new(id, $"Card {id} says what to do next, and why".PadRight(50, '.'), $"user-{id % 20}", 0);
+
+    public static IEnumerable<Card> Many(int kilobytes) => Enumerable.Range(0, kilobytes * 10).Select(Of);
 }
 
 public sealed record Board(ImmutableList<Card> Cards)

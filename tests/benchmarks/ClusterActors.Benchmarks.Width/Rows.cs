@@ -7,7 +7,14 @@ namespace ClusterActors.Benchmarks.Width;
 /// <param name="Feature">Prepares the feature at a size.</param>
 /// <param name="Floor">Prepares the floor at a size.</param>
 /// <param name="Goal">The highest ratio that is allowed at each size.</param>
-internal sealed record Row(string Name, string Subject, int[] Sizes, Func<int, Task<Load>> Feature, Func<int, Task<Load>> Floor, double? Goal = null);
+internal sealed record Row(string Name, string Subject, int[] Sizes, Func<int, Task<Load>> Feature, Func<int, Task<Load>> Floor, double? Goal = null)
+{
+    /// <summary>Whether all turns are added up, so that rare work counts. Such a row also compares the bytes that are written to files.</summary>
+    public bool IsTotal { get; init; }
+
+    /// <summary>Whether it needs an instance whose idle rooms stop immediately.</summary>
+    public bool StopsRooms { get; init; }
+}
 
 internal static class Rows
 {
@@ -32,10 +39,21 @@ internal static class Rows
 
         new("readers", "a change for # readers of WatchAsync / of WatchChangesAsync", [20, 200], loads.WholeViewsAsync, loads.SharedChangesAsync, Goal: 4),
         new("personal-views", "a change for # personal views / one shared view", [20, 200], loads.PersonalChangesAsync, loads.SharedChangesAsync),
-        new("pages", "a change for # pages / a save and a message to their group", [20, 200], loads.WatchingPagesAsync, loads.GroupAsync),
+        new("pages", "a change for # pages / a save and a message to their group", [20, 200], count => loads.WatchingPagesAsync(count), loads.GroupAsync),
         new("followers", "a history line for # followers / for one", [20, 200], loads.FollowAsync, _ => loads.FollowAsync(1)),
         new("letter", "a letter in the middle of a text of # KB / at its end", [5, 50],
             size => loads.TypeAsync(size, isAtEnd: false), size => loads.TypeAsync(size, isAtEnd: true), Goal: 2),
+
+        new("table-edit", "an edit among # rows / among 100", [50_000],
+            loads.RandomEditsAsync, _ => loads.RandomEditsAsync(100), Goal: 1.5) { IsTotal = true },
+        new("table-queries", "an edit beside # queries that it does not affect / unwatched", [200],
+            loads.EditBesideAsync, _ => loads.EditBesideAsync(0), Goal: 2),
+        new("table-pages", "an edit for # pages with one query / a change for as many pages of a shared view", [20, 200],
+            count => loads.QueryingPagesAsync(count, areDifferent: false), count => loads.WatchingPagesAsync(count, kilobytes: 5), Goal: 3),
+        new("table-own-pages", "an edit for # pages with a query each / the same change", [20, 200],
+            count => loads.QueryingPagesAsync(count, areDifferent: true), count => loads.WatchingPagesAsync(count, kilobytes: 5), Goal: 3),
+        new("table-start", "the start of a room with # rows / parsing their JSON", [420_000],
+            loads.StartAsync, Loads.ParseAsync, Goal: 3) { StopsRooms = true },
 
         new("send-to-many", "each of # Sends to as many rooms / each of 10", [100, 1000],
             count => loads.SendAsync(senders: 1, targets: count, each: 1), _ => loads.SendAsync(senders: 1, targets: 10, each: 1), Goal: 1.5),

@@ -71,7 +71,8 @@ site_start() { # SIDE : three instances with default settings, and the servers t
   site_launched[$side]=''
   case $(site_kind "$side") in
     peer)
-      site_start_database "$side" && site_sql "$side" -f "$site_project/orleans.sql" && start_redis --appendonly no || return 1
+      site_start_database "$side" && site_sql "$side" -f "$site_project/orleans.sql" -f "$site_project/tracker.sql" \
+        && start_redis --appendonly no || return 1
       site_redis[$side]=$server_pid redis=127.0.0.1:$last_port
       for index in 0 1 2; do next_port && site_instance "$side" "--orleans=$ROOMS_POSTGRES" "--redis=$redis" "--siloPort=$last_port"; done
       ;;
@@ -175,10 +176,17 @@ site_megabytes() { # FIELD SIDE : prints a field of the status of its instances 
 
 # ------------------------------------------------------------ pages
 
+site_fill_workspaces() { # SIDE : five of the generator's auctions are the lists of one workspace
+  local last=$(((APPLICATION_AUCTIONS - 1) / 5))
+  curl -fsS --fail-early -m 120 --noproxy '*' -X PUT "http://127.0.0.1:${site_ports[$1]##* }/workspaces/workspace-[0-$last]" || return 1
+  [[ $1 != peer* ]] || site_sql "$1" -c 'VACUUM ANALYZE' -c CHECKPOINT
+}
+
 site_open_pages() { # SIDE : of the current workload
   local hub=rooms fifo=$work/pages commands replies
   [[ $1 != peer* ]] || hub=grains
   [[ $1 != floor* ]] || hub=plain
+  [[ $workload != tracker ]] || site_fill_workspaces "$1" || return 1
   mkfifo "$fifo.commands" "$fifo.replies" || return 1
   "$work/auctionload" "$hub" "$workload" "$APPLICATION_PAGES" "$APPLICATION_AUCTIONS" ${site_hub_ports[$1]} <"$fifo.commands" >"$fifo.replies" &
   site_generator[$1]=$! running+=("$!")

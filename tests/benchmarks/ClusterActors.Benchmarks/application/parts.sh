@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2034,SC2086,SC2154
 
 APPLICATION_PARTS=${APPLICATION_PARTS:-cpu rate standbys crash crowd freeze start weight} # and profile
-APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price personal-list list}                  # and shared-list
+APPLICATION_WORKLOADS=${APPLICATION_WORKLOADS:-price personal-list list}                  # and shared-list, table, tracker
 
 # There are also own-embedded, own-postgresql and floor. SIDE,NAME=VALUE gives a side a variable, and SIDE,SITE=PATH another build of the site.
 APPLICATION_SIDES=${APPLICATION_SIDES:-peer embedded postgresql} # the others are compared with the first
@@ -121,12 +121,13 @@ application() {
   kinds=$(sed 's/,[^ ]*//g' <<<"$APPLICATION_SIDES")
   APPLICATION_SIDES=$kinds each_is_one_of APPLICATION_SIDES "$APPLICATION_KINDS" \
     && each_is_one_of APPLICATION_PARTS 'cpu rate standbys profile crash crowd freeze start weight' \
-    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list' && each_is_one_of APPLICATION_BUILD 'publish build' \
+    && each_is_one_of APPLICATION_WORKLOADS 'price list shared-list personal-list table tracker' && each_is_one_of APPLICATION_BUILD 'publish build' \
     && each_is_one_of APPLICATION_PROFILED 'cpu rate' && on_a_disk || return 1
   for name in APPLICATION_{FLEETS,WARM,TURNS,IN_FLIGHT,RATE,CROWD,READS,DOCUMENT}; do
     [[ ${!name} =~ ^[1-9][0-9]*$ ]] || { say "$name is ${!name}, but must be a whole number above 0"; return 1; }
   done
   [[ $kinds != *floor* || $APPLICATION_WORKLOADS == price ]] || { say 'the side floor needs APPLICATION_WORKLOADS=price'; return 1; }
+  [[ $kinds != *own-* || $APPLICATION_WORKLOADS != *tracker* ]] || { say 'the workload tracker does not run on the built-in transport'; return 1; }
   [[ -z $(printf '%s\n' $APPLICATION_SIDES | sort | uniq -d) ]] || { say 'APPLICATION_SIDES has a side twice; tell them apart, as in peer,COPY=2'; return 1; }
   for side in $APPLICATION_SIDES ${APPLICATION_BASELINE:+",SITE=$APPLICATION_BASELINE"}; do
     [[ ! $side =~ ,SITE=([^,]+) || (${BASH_REMATCH[1]} == /* && -f ${BASH_REMATCH[1]}) ]] \

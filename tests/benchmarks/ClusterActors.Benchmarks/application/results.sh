@@ -43,6 +43,7 @@ site_goal() { # FIGURE SIDE : prints the goal of its ratio to the first side, if
   case "${sides[0]} $2 $workload $1" in
     'peer postgresql list efficiency') echo '>= 0.83' ;;
     'peer embedded list+standbys efficiency') echo '>= 1' ;;
+    'peer embedded tracker+standbys efficiency') echo '>= 2' ;;
     'peer postgresql personal-list cpu_us') echo '<= 1.31' ;;
     'peer postgresql,DOTNET_GCDGen0GrowthPercent=f list private') echo '<= 1' ;;
     "embedded,SITE=$APPLICATION_BASELINE embedded price start") echo '<= 0.55' ;;

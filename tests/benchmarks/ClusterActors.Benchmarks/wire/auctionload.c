@@ -2,11 +2,13 @@
  * auctionload.c - the pages of an auction site: hub connections that watch a price and raise it.
  *
  * Build:  gcc -O2 -Wall -Wextra -o auctionload auctionload.c -lm
- * Usage:  auctionload rooms|grains|plain price|list|shared-list|personal-list PAGES AUCTIONS PORT...
+ * Usage:  auctionload rooms|grains|plain price|list|shared-list|personal-list|table|tracker PAGES AUCTIONS PORT...
  *
  * Opens the pages of new auctions, spread over the ports. With plain, the pages of an auction share a port.
  * With list, each page signs in as another user and shows a list of offers, whose newest is the price. With shared-list, rooms have one viewer for all.
- * With personal-list, they have another view for each user.
+ * With personal-list, they have another view for each user. With table, they keep the offers in a table.
+ * With tracker, an auction is a list of 50 issues by rank, and five of them are in one workspace. A bid retitles an issue and gives it the next rank.
+ * A page keeps its list and checks each row. Its price is the highest rank below which its list has no gap.
  * It prints a line when each page shows its price. Then it answers each line of its input with one of key=value:
  *   run RATE SECONDS   random pages click at random times, RATE times a second
  *   crash RATE PID     the same, but it kills PID after two seconds, and clicks until a newer bid has reached every page
@@ -40,7 +42,12 @@ static const double TICK = 0.001, TIMER_INTERVAL = 0.01, PING_INTERVAL = 15, MAX
 
 enum hub { ROOMS, GRAINS, PLAIN };
 
-enum workload { PRICE, LIST, SHARED_LIST, PERSONAL_LIST };
+/* As in Workspaces.cs. */
+enum { PROJECTS = 5, OPEN_ISSUES = 500, RANK_STRIDE = 137, MEMBERS = 50, LISTED = 50 };
+
+enum workload { PRICE, LIST, SHARED_LIST, PERSONAL_LIST, TABLE, TRACKER };
+
+static const char *const WORKLOADS[] = { "price", "list", "shared-list", "personal-list", "table", "tracker" };
 
 enum phase { DISCONNECTED, UPGRADING, CONNECTED };
 
@@ -66,12 +73,15 @@ struct page {
     long streamed;    /* the last price of its current stream. A new stream can begin with an older one, if its instance is behind. */
     double *shown_at; /* by price above the base */
     int first_click, last_click;
+    int listed;
+    long ranks[2 * LISTED]; /* a patch can add before it removes */
     size_t wire_length, text_length;
     char text[BUFFER], wire[BUFFER];
 };
 
 struct click {
     double at;
+    long rank;
     int page, next; /* the page's next click that waits */
 };
 
@@ -164,9 +174,10 @@ static void send_upgrade(struct page *page)
 #define UPGRADE "HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n" \
                 "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: YXVjdGlvbmxvYWQgcGFnZQ==\r\n"
     char upgrade[MAX_REQUEST];
+    const char *path = workload == TRACKER ? "tracker" : hub != ROOMS ? "lot" : workload == PERSONAL_LIST ? "personal" : workload == TABLE ? "table" : "lot";
     int length = workload == PRICE ? sprintf(upgrade, "GET /hubs/auction " UPGRADE "\r\n")
                                    : sprintf(upgrade, "GET /hubs/%s " UPGRADE "Authorization: Bearer user-%04d@example.com\r\n\r\n",
-                                             hub == ROOMS && workload == PERSONAL_LIST ? "personal" : "lot", number_of(page));
+                                             path, workload == TRACKER ? number_of(page) % MEMBERS : number_of(page));
     for (int tries = 0, on = 1; tries < server_count; tries++, page->server = (page->server + 1 + number_of(page) % 2) % server_count) {
         struct sockaddr_in address = { .sin_family = AF_INET, .sin_port = htons((uint16_t)ports[page->server]), .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
         if ((page->fd = socket(AF_INET, SOCK_STREAM, 0)) < 0) die("socket: %s", strerror(errno));
@@ -184,29 +195,6 @@ static void send_upgrade(struct page *page)
     retry(&page->connect, "no server accepts connections");
 }
 
-static void send_watch(struct page *page)
-{
-    page->watch.due = INFINITY;
-    page->streamed = NONE;
-    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"%s\",\"arguments\":[\"%x-%d\"]}", hub == ROOMS ? 4 : 1,
-                 hub == ROOMS && workload == SHARED_LIST ? "WatchAsOne" : "Watch", session, lot_of(page));
-}
-
-static void send_bid(struct page *page)
-{
-#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"%x-%d\",1"
-    page->bid.due = INFINITY;
-    if (page->phase != CONNECTED || page->first_click == NONE) return;
-    if (hub == ROOMS)
-        send_message(page, BID ",\"command(%016x%016x,%ld,%ld)\"]}", session, lot_of(page), session, number_of(page), page->bid_number, page->bid_number);
-    else if (hub == GRAINS)
-        send_message(page, BID ",\"%016x%016x\",%ld]}", session, lot_of(page), session, number_of(page), page->bid_number);
-    else
-        send_message(page, BID "]}", session, lot_of(page));
-}
-
-/* ------------------------------------------------------------ receiving */
-
 static long number_after(const char *message, const char *name)
 {
     const char *found = strstr(message, name);
@@ -216,10 +204,44 @@ static long number_after(const char *message, const char *name)
     return number;
 }
 
+static int begins(const char *text, const char *start) { return strncmp(text, start, strlen(start)) == 0; }
+
+#include "tracker.h"
+
+static void send_watch(struct page *page)
+{
+    page->watch.due = INFINITY;
+    page->streamed = NONE;
+    if (workload == TRACKER) {
+        send_query(page);
+        return;
+    }
+    send_message(page, "{\"type\":%d,\"invocationId\":\"w\",\"target\":\"%s\",\"arguments\":[\"%x-%d\"]}", hub == ROOMS ? 4 : 1,
+                 hub == ROOMS && workload == SHARED_LIST ? "WatchAsOne" : "Watch", session, lot_of(page));
+}
+
+static void send_bid(struct page *page)
+{
+#define BID "{\"type\":1,\"invocationId\":\"b\",\"target\":\"Bid\",\"arguments\":[\"%x-%d\",1"
+    page->bid.due = INFINITY;
+    if (page->phase != CONNECTED || page->first_click == NONE) return;
+    if (workload == TRACKER)
+        send_edit(page);
+    else if (hub == ROOMS)
+        send_message(page, BID ",\"command(%016x%016x,%ld,%ld)\"]}", session, lot_of(page), session, number_of(page), page->bid_number, page->bid_number);
+    else if (hub == GRAINS)
+        send_message(page, BID ",\"%016x%016x\",%ld]}", session, lot_of(page), session, number_of(page), page->bid_number);
+    else
+        send_message(page, BID "]}", session, lot_of(page));
+}
+
+/* ------------------------------------------------------------ receiving */
+
 /* A snapshot, a patch and an offer of the peer all name the newest offer, whose amount is the price. */
-static long price_in(const char *message, const char *name)
+static long price_in(struct page *page, const char *message, const char *name)
 {
     long price = 0;
+    if (workload == TRACKER) return price_of_list(page, message);
     if (workload == PRICE) return number_after(message, name);
     for (const char *offer = message; (offer = strstr(offer + 1, "\"amount\":"));) price = (long)fmax((double)price, (double)number_after(offer, ":"));
     if (price == 0 && !strstr(message, "\"price\":0,")) die("expected an offer in %s", message);
@@ -231,7 +253,7 @@ static void show(struct page *page, long price)
     const struct auction *auction = page->auction;
     messages++;
     if (price > auction->base + auction->clicked) die("lot %d shows %ld after %ld bids", lot_of(page), price, auction->base + auction->clicked);
-    if (hub == ROOMS && price <= page->streamed) die("a stream of lot %d has %ld after %ld", lot_of(page), price, page->streamed);
+    if (hub == ROOMS && price < page->streamed + (workload != TRACKER)) die("a stream of lot %d has %ld after %ld", lot_of(page), price, page->streamed);
     page->streamed = price;
     for (; page->price < price; page->price++)
         if (page->price >= auction->base) page->shown_at[page->price - auction->base] = now;
@@ -253,28 +275,29 @@ static void confirm(struct page *page, long price)
     send_bid(page);
 }
 
-static int begins(const char *text, const char *start) { return strncmp(text, start, strlen(start)) == 0; }
-
 static void receive_message(struct page *page, const char *message)
 {
+    int has_room_hub = hub == ROOMS && workload == TRACKER;
     if (begins(message, "{\"type\":2,")) {
-        show(page, price_in(message, "[{\"op\":\"replace\",\"path\":\"\",\"value\":"));
+        /* After an item with an error, the stream's completion begins the retry. */
+        if (!has_room_hub || !strstr(message, "\"error\":")) show(page, price_in(page, message, "[{\"op\":\"replace\",\"path\":\"\",\"value\":"));
     } else if (begins(message, "{\"type\":1,")) {
-        show(page, price_in(message, "\"arguments\":["));
+        show(page, price_in(page, message, "\"arguments\":["));
     } else if (begins(message, "{\"type\":3,\"invocationId\":\"b\"")) {
-        if (strstr(message, "\"error\":")) retry(&page->bid, message);
-        else confirm(page, number_after(message, "\"result\":"));
+        if (strstr(message, "\"error\":") || strstr(message, "\"kind\":")) retry(&page->bid, message);
+        else confirm(page, number_after(message, has_room_hub ? "\"value\":" : "\"result\":"));
     } else if (begins(message, "{\"type\":3,\"invocationId\":\"w\"")) {
         if (hub == ROOMS || strstr(message, "\"error\":")) retry(&page->watch, message);
-        else show(page, price_in(message, "\"result\":"));
+        else show(page, price_in(page, message, "\"result\":"));
     } else if (strcmp(message, "{}") == 0) {
         page->phase = CONNECTED;
         page->connect.failures = page->watch.failures = 0;
+        if (has_room_hub) send_message(page, "{\"type\":1,\"invocationId\":\"h\",\"target\":\"ClusterActors.Hello\",\"arguments\":[]}");
         send_watch(page);
         send_bid(page);
     } else if (begins(message, "{\"type\":7")) {
         disconnect(page, message);
-    } else if (!begins(message, "{\"type\":6")) {
+    } else if (!begins(message, "{\"type\":6") && !begins(message, "{\"type\":3,\"invocationId\":\"h\",\"result\"")) {
         die("unexpected message %s", message);
     }
 }
@@ -403,7 +426,7 @@ static void click(int index, double begun)
     struct page *page = &pages[clicks[index].page];
     int is_idle = page->first_click == NONE;
     clicks[index].at += begun;
-    page->auction->clicked++;
+    clicks[index].rank = page->auction->base + ++page->auction->clicked;
     waiting++;
     *(is_idle ? &page->first_click : &clicks[page->last_click].next) = index;
     page->last_click = index;
@@ -500,10 +523,10 @@ int main(int argc, char **argv)
     char line[128], command[16];
     double rate, argument;
     if (argc < 6 || argc > 5 + MAX_SERVERS || (auction_count = atoi(argv[4])) < 1 || (page_count = atoi(argv[3])) < auction_count)
-        die("usage: auctionload rooms|grains|plain price|list|shared-list|personal-list PAGES AUCTIONS PORT..., with at least one page for each auction");
+        die("usage: auctionload rooms|grains|plain WORKLOAD PAGES AUCTIONS PORT..., with at least one page for each auction");
     hub = strcmp(argv[1], "rooms") == 0 ? ROOMS : strcmp(argv[1], "grains") == 0 ? GRAINS : PLAIN;
-    workload = strcmp(argv[2], "list") == 0 ? LIST : strcmp(argv[2], "shared-list") == 0 ? SHARED_LIST
-             : strcmp(argv[2], "personal-list") == 0 ? PERSONAL_LIST : PRICE;
+    while (strcmp(argv[2], WORKLOADS[workload]) != 0)
+        if (workload++ == TRACKER) die("the workload %s is unknown", argv[2]);
     session = (unsigned)getpid();
     for (int i = 5; i < argc; i++) ports[server_count++] = atoi(argv[i]);
     getrlimit(RLIMIT_NOFILE, &files);
