@@ -314,6 +314,7 @@
 		#outage = reconnecting();
 		#timer;
 		#isUpdateDue = false;
+		#deferred = new Map();
 		constructor(connection) {
 			this.#connection = connection;
 			this.#network = new Network(connection, () => this.changed());
@@ -357,6 +358,17 @@
 			if (this.#isUpdateDue) return;
 			this.#isUpdateDue = true;
 			queueMicrotask(() => this.#update());
+		}
+		defer(stream, step) {
+			if (!step) return void this.#deferred.delete(stream);
+			if (this.#deferred.size === 0) setTimeout(() => this.#runDeferred());
+			this.#deferred.set(stream, step);
+		}
+		#runDeferred() {
+			for (const [stream, step] of this.#deferred) {
+				this.#deferred.delete(stream);
+				step();
+			}
 		}
 		#setOutage(outage) {
 			if (!this.isEnded) this.#outage = outage;
@@ -1130,13 +1142,11 @@
 			const obstacle = this.#reader.admit?.(hello);
 			if (obstacle === this.#obstacle) return !obstacle;
 			this.#obstacle = obstacle;
-			clearTimeout(this.#timer);
-			if (!obstacle) return true;
-			this.#timer = setTimeout(() => {
+			this.#monitor.defer(this, obstacle && (() => {
 				this.#setCondition(obstacle);
 				this.#reader.fail(obstacle.error);
-			});
-			return false;
+			}));
+			return !obstacle;
 		}
 		#subscribe() {
 			const subscription = this.#subscription = {};
@@ -1211,6 +1221,7 @@
 		#close(phase) {
 			if (this.#phase !== "stopped") this.#phase = phase;
 			clearTimeout(this.#timer);
+			this.#monitor.defer(this, void 0);
 			this.#obstacle = void 0;
 			this.#subscription?.source?.dispose();
 			this.#subscription = void 0;

@@ -188,6 +188,17 @@ test("Queries beyond the limit fail in the page, delay no call, and begin when o
   assert.deepEqual(further.flatMap(watch => watch.errors), Array(1000).fill("overloaded"));
 });
 
+test("The work for refused queries grows with their number, and not with its square", async context => {
+  const { server, find, found } = await begin(context, { maxQueries: 1 });
+  await found("a");
+  const looks = context.mock.getter(server.connection, "state");
+
+  const further = Array.from({ length: 200 }, (_, index) => find(`c${index}`));
+  await until(() => further.at(-1).errors.length > 0);
+
+  assert.ok(looks.mock.callCount() < 20 * further.length, `The streams have looked at the connection ${looks.mock.callCount()} times.`);
+});
+
 test("A page at the limit replaces a query without an error, and the server gets the end of the old one first", async context => {
   const { server, find, found } = await begin(context, { maxQueries: 1 });
   const first = await found("a");

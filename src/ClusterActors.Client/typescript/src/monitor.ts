@@ -59,6 +59,7 @@ export class Monitor {
   #outage = reconnecting();
   #timer: Timer | undefined;
   #isUpdateDue = false;
+  readonly #deferred = new Map<MonitoredStream, () => void>();
 
   constructor(connection: HubConnectionLike) {
     this.#connection = connection;
@@ -113,6 +114,20 @@ export class Monitor {
     if (this.#isUpdateDue) return;
     this.#isUpdateDue = true;
     queueMicrotask(() => this.#update());
+  }
+
+  /** Sets or cancels a stream's step for the next task. All steps share that task, and so one update. */
+  defer(stream: MonitoredStream, step: (() => void) | undefined): void {
+    if (!step) return void this.#deferred.delete(stream);
+    if (this.#deferred.size === 0) setTimeout(() => this.#runDeferred());
+    this.#deferred.set(stream, step);
+  }
+
+  #runDeferred(): void {
+    for (const [stream, step] of this.#deferred) {
+      this.#deferred.delete(stream);
+      step();
+    }
   }
 
   #setOutage(outage: Condition): void {

@@ -151,13 +151,11 @@ export class Stream implements MonitoredStream {
     const obstacle = this.#reader.admit?.(hello);
     if (obstacle === this.#obstacle) return !obstacle;
     this.#obstacle = obstacle;
-    clearTimeout(this.#timer);
-    if (!obstacle) return true;
-    this.#timer = setTimeout(() => {
+    this.#monitor.defer(this, obstacle && (() => {
       this.#setCondition(obstacle);
       this.#reader.fail(obstacle.error!);
-    });
-    return false;
+    }));
+    return !obstacle;
   }
 
   #subscribe(): void {
@@ -244,6 +242,7 @@ export class Stream implements MonitoredStream {
   #close(phase: Phase): void {
     if (this.#phase !== "stopped") this.#phase = phase;
     clearTimeout(this.#timer);
+    this.#monitor.defer(this, undefined);
     this.#obstacle = undefined;
     this.#subscription?.source?.dispose();
     this.#subscription = undefined;
