@@ -105,7 +105,7 @@ internal sealed class MemoryGuard : IDisposable
     }
 
     /// <summary>Returns why the tables of a room must not grow to a size; <see langword="null"/> if they may.</summary>
-    public Func<long, string?> WhyNoGrowth { get; }
+    public Func<long, RefusedException?> WhyNoGrowth { get; }
 
     public WatchGuard Watches { get; }
 
@@ -276,17 +276,23 @@ internal sealed class MemoryGuard : IDisposable
         _pressure = next;
     }
 
-    private string? CheckGrowth(long tableBytes)
+    private RefusedException? CheckGrowth(long tableBytes)
     {
         if (tableBytes <= MemoryPressure.SmallTableBytes || _memory is null)
             return null;
         lock (_lock)
         {
+            // This limit does not pass, so a page must not repeat its call as it does after an overload.
             if (_use.Limit > 0 && MemoryPressure.MaxTableBytes(_use) is var limit && tableBytes > limit)
-                return $"The room's tables cannot exceed {limit >> 20} MiB on a worker with {_use.Limit >> 20} MiB. Remove rows, or add memory.";
+            {
+                return new(
+                    RoomStatus.TooLarge,
+                    $"The room's tables cannot exceed {limit >> 20} MiB on a worker with {_use.Limit >> 20} MiB. Remove rows, or add memory.");
+            }
+
             if (MemoryPressure.GrowthBytes(_use) is var needed && !MemoryPressure.HasSpareForWatches(needed, Spare, _use))
                 AskForTables(needed);
-            return _pressure.IsCrowded ? $"The room's tables cannot grow. {Problem}" : null;
+            return _pressure.IsCrowded ? new(RoomStatus.Overloaded, $"The room's tables cannot grow. {Problem}") : null;
         }
     }
 

@@ -125,7 +125,7 @@ internal sealed class RoomTurn(RoomContext context, JobRunner runner, RoomType t
     public required LoadedTables LoadedTables { get; init; }
 
     /// <inheritdoc cref="Memory.MemoryGuard.WhyNoGrowth"/>
-    public required Func<long, string?> WhyNoMemory { get; init; }
+    public required Func<long, RefusedException?> WhyNoMemory { get; init; }
 
     /// <summary>The rows of each table before the turn.</summary>
     public ImmutableArray<RowTree> Rows => LoadedTables.Rows;

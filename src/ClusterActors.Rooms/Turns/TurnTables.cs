@@ -148,7 +148,7 @@ internal sealed class TurnTables(RoomContext context, RoomTurn turn, ImmutableAr
                 RoomStatus.TooLarge, $"The room's tables would have {bytes} bytes; RoomOptions.MaxTableBytes is {limit}. Remove rows, or use several rooms.");
         }
 
-        if (turn.WhyNoMemory(bytes) is { } problem)
-            throw new RefusedException(RoomStatus.Overloaded, problem);
+        if (turn.WhyNoMemory(bytes) is { } refusal)
+            throw refusal;
     }
 }

@@ -75,7 +75,7 @@ public class TableMemorySpecs
 
         var failure = await Assert.ThrowsAsync<RoomException>(() => shelf.FillAsync(100, bytes: 60_000));
 
-        Assert.Equal(RoomError.Overloaded, failure.Error);
+        Assert.Equal(RoomError.TooLarge, failure.Error);
         Assert.Contains("cannot exceed 3 MiB on a worker with 24 MiB", failure.Message, StringComparison.Ordinal);
         await shelf.Rooms.StopRoomsAsync();
         Assert.Equal(54, await shelf.ReadAsync(room => room.Books.Count));
