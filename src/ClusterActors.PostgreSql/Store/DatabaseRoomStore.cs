@@ -24,13 +24,15 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
         int shard, (long Due, long Token) after, long until, int limit, CancellationToken cancellation) =>
         poller.FirstAlarmOf(shard) > until ? Task.FromResult<IReadOnlyList<AlarmEntry>>([]) : base.ListAlarmsAsync(shard, after, until, limit, cancellation);
 
-    /// <summary>Serves a get or a put of <c>backup import</c> for a key with which an export file names a room or an alarm.</summary>
+    /// <summary>Serves a request of <c>backup import</c> for a key with which an export file names a room or an alarm.</summary>
     /// <returns>Null for any other request.</returns>
     public Task<StoreResponse>? ImportAsync(StoreRequest request)
     {
+        var key = Encoding.UTF8.GetString(request.Key.Span);
+        if (request.Operation == StoreOperation.Remove && FleetRoomStore.RoomOf(key) is { Type: SegmentRecords.Type } segment)
+            return RemoveAsync(segment);
         if (request.Operation is not (StoreOperation.Get or StoreOperation.Put))
             return null;
-        var key = Encoding.UTF8.GetString(request.Key.Span);
         return FleetRoomStore.RoomOf(key) is { } room ? ImportAsync(request, room)
             : FleetRoomStore.AlarmOf(key, request.Operation == StoreOperation.Put ? Encoding.UTF8.GetString(request.Value.Span) : "/") is { } alarm ?
                 ImportAsync(request, alarm)
@@ -54,6 +56,11 @@ internal sealed class DatabaseRoomStore(FleetDatabase database, StorePoller poll
         await opening.ConfigureAwait(false);
         return await _tables.ConfigureAwait(false);
     }
+
+    private async Task<StoreResponse> RemoveAsync(RoomKey segment) =>
+        await ReadVersionAsync(segment, CancellationToken.None).ConfigureAwait(false) is not { } version ? new StoreResponse(0, StoreStatus.NotFound)
+        : await SegmentRecords.TryRemoveAsync(this, segment, version, CancellationToken.None).ConfigureAwait(false) ? Done()
+        : StoreResponse.Failed(0, StoreStatus.Retry, $"the segment {segment} is being written");
 
     private async Task<StoreResponse> ImportAsync(StoreRequest request, RoomKey room)
     {

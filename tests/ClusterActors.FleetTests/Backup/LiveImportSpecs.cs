@@ -1,6 +1,8 @@
 using System.Xml.Linq;
 using ClusterActors.Node.Tests.Operator;
 using ClusterActors.Rooms;
+using ClusterActors.Rooms.Hosting;
+using ClusterActors.Rooms.Storage;
 using ClusterActors.Rooms.Tests;
 using ClusterActors.Web.Tests.Harness;
 using Microsoft.AspNetCore.DataProtection;
@@ -60,10 +62,12 @@ public sealed class LiveImportSpecs(PostgreSqlServer server) : IClassFixture<Pos
 
         await ImportAsync(first);
         Assert.Equal(["restored 1", "new 2", "new 2"], await ReadAllAsync());
-        var store = app.Get<IFleetStore>().WithReservedKeys();
-        await Task.WhenAll(new[] { SegmentOf("other", 1), SegmentOf("saved", 1), SegmentOf("saved", 65) }.Select(key => store.PutAsync(key, "{}")));
+        var store = app.Get<RoomRuntime>().Node.Store;
+        foreach (var key in new[] { SegmentOf("other", 1), SegmentOf("saved", 1), SegmentOf("saved", 65) })
+            await store.TryWriteAsync(FleetRoomStore.RoomOf(key)!.Value, "{}"u8.ToArray(), expected: null, lifetime: null, default);
         await ImportAsync(second, "--overwrite");
-        Assert.Equal([SegmentOf("other", 1), SegmentOf("saved", 1)], await store.ListAsync("$rooms/state/~history/").Select(entry => entry.Key).ToListAsync());
+        var segments = store.ListRoomsAsync(SegmentRecords.Type, "", after: null, default).Where(segment => !SegmentRecords.IsRemoved(segment.Value));
+        Assert.Equal([SegmentOf("other", 1), SegmentOf("saved", 1)], await segments.Select(segment => $"$rooms/state/~history/{segment.Key}").ToListAsync());
 
         Assert.Equal(["restored 1", "restored 1", "new 1"], await ReadAllAsync());
         while (watcher.Current.Text != "restored")
