@@ -17,7 +17,7 @@ internal static class DeleteRoomsCommand
         var all = new Option<bool>("--all") { Description = "Delete all rooms of the type." };
         var yes = new Option<bool>("--yes", "-y") { Description = "Skip the confirmation prompt." };
         var command = new Command(
-            "delete", "Delete the state, history, jobs and alarms of a room, or of all rooms of a type. No room is started.") { type, id, all, yes };
+            "delete", "Delete the state, rows, history, jobs and alarms of a room, or of all rooms of a type. No room is started.") { type, id, all, yes };
         options.AddTo(command);
         command.Validators.Add(result =>
         {
@@ -47,7 +47,7 @@ internal static class DeleteRoomsCommand
     private static Task<string?> ConfirmAsync(OperatorConsole console, RoomsRequest request, CancellationToken cancellation)
     {
         var rooms = request.Id is null ? $"all rooms of the type {request.Type}" : $"the room {request.Type}/{request.Id}";
-        console.WriteError($"The state and the alarms of {rooms} will be deleted permanently.");
+        console.WriteError($"The state, rows, history, jobs and alarms of {rooms} will be deleted permanently.");
         return Confirmation.AskAsync(console, request.Type!, "use --yes to accept the loss", cancellation);
     }
 

@@ -9,6 +9,7 @@ internal static class RoomLines
     {
         var calls = view.Stored?.Calls ?? RoomCalls.None;
         var jobs = view.Stored?.Jobs ?? [];
+        var tables = view.Stored?.Tables ?? [];
         return
         [
             .. Of(view.Subscribers),
@@ -16,6 +17,7 @@ internal static class RoomLines
             .. Section("one-way calls that wait", calls.WaitingCount, calls.Waiting.SelectMany(Of)),
             .. Section("one-way calls set aside", calls.SetAsideCount, calls.SetAside.SelectMany(Of)),
             .. Section("jobs", jobs.Length, jobs.SelectMany(Of)),
+            .. Section("tables", tables.Length, tables.Select(Of)),
             .. view.Stored?.History is var (first, last, newest)
                 ? Section("entries in the history", last - first + 1, newest.Select((json, index) => $"  {HumanUnits.Count(last - index)}  {json}"))
                 : [],
@@ -33,6 +35,8 @@ internal static class RoomLines
 
     public static string? TimeOf(long? time) =>
         time is { } known ? FormattableString.Invariant($"{DateTimeOffset.FromUnixTimeMilliseconds(known):yyyy-MM-dd HH:mm:ss} UTC") : null;
+
+    private static string Of(SavedTable table) => $"  {table.Name}  {CommandLines.Counted(table.Rows, "row")}, {HumanUnits.Bytes(table.Bytes)}";
 
     private static IEnumerable<string> Of(RoomSubscribers? subscribers) => subscribers is null or { Count: 0 } ? [] :
     [

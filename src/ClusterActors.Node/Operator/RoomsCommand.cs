@@ -23,8 +23,8 @@ internal static class RoomsCommand
 
     public static Command Create(OperatorConsole console) => new("rooms", "Show where rooms run and their state, delete rooms, or resolve their failed calls.")
     {
-        CreateList(console), CreateShow(console), DeleteRoomsCommand.Create(console), SetAsideCallsCommand.CreateRetry(console),
-        SetAsideCallsCommand.CreateDrop(console),
+        CreateList(console), CreateShow(console), RoomRowsCommand.Create(console), DeleteRoomsCommand.Create(console),
+        SetAsideCallsCommand.CreateRetry(console), SetAsideCallsCommand.CreateDrop(console),
     };
 
     /// <summary>Reports why a request is invalid, if it is, as an error of the command line.</summary>
@@ -32,6 +32,12 @@ internal static class RoomsCommand
     {
         if (whyNot is { } wrong)
             result.AddError($"{char.ToUpperInvariant(wrong[0])}{wrong[1..]}.");
+    }
+
+    public static int ReportUnknownType(OperatorConsole console, RoomsRequest request)
+    {
+        console.WriteError($"No worker reports the room type '{request.Type}'. Run 'rooms list' to see the types.");
+        return ExitCodes.Failed;
     }
 
     private static Command CreateList(OperatorConsole console)
@@ -162,6 +168,7 @@ internal static class RoomsCommand
                 ["setAside"] = JsonSerializer.SerializeToNode(calls.SetAside, Web),
                 ["setAsideAlarms"] = JsonSerializer.SerializeToNode(setAside, Web),
                 ["watchers"] = view.Watchers,
+                ["tables"] = JsonSerializer.SerializeToNode(view.Stored?.Tables ?? [], Web),
                 ["history"] = JsonSerializer.SerializeToNode(view.Stored?.History, Web),
                 ["jobs"] = JsonSerializer.SerializeToNode(view.Stored?.Jobs ?? [], Web),
             };
@@ -183,12 +190,6 @@ internal static class RoomsCommand
         if (view.Stored?.Problem is not { } problem)
             return ExitCodes.Success;
         console.WriteError(problem);
-        return ExitCodes.Failed;
-    }
-
-    private static int ReportUnknownType(OperatorConsole console, RoomsRequest request)
-    {
-        console.WriteError($"No worker reports the room type '{request.Type}'. Run 'rooms list' to see the types.");
         return ExitCodes.Failed;
     }
 

@@ -27,7 +27,10 @@ internal sealed record RoomsRequest : Message
     /// <summary>Parameter <c>id</c>: asks where this room runs and what it has stored. Requires <see cref="Type"/>.</summary>
     public string? Id { get; init; }
 
-    /// <summary>Parameter <c>count</c>: how many running rooms to list.</summary>
+    /// <summary>Parameter <c>table</c>: asks for a page of that table's rows instead. Requires <see cref="Id"/> and <see cref="Count"/>.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>Parameter <c>count</c>: how many running rooms or rows to list.</summary>
     public int Count { get; init; }
 
     /// <summary>
@@ -45,7 +48,7 @@ internal sealed record RoomsRequest : Message
     /// </summary>
     public bool Deletes { get; init; }
 
-    /// <summary>Parameter <c>after</c>: the <see cref="DeletedRooms.Next"/> or <see cref="SavedRooms.Next"/> of the previous page.</summary>
+    /// <summary>Parameter <c>after</c>: the <c>Next</c> of the previous page of deleted rooms, saved rooms or rows.</summary>
     public string? After { get; init; }
 
     /// <summary>Parameter <c>by</c>: the caller's name for the audit log.</summary>
@@ -71,7 +74,9 @@ internal sealed record RoomsRequest : Message
         { Id: not null, Type: null } => "a room id needs a room type",
         { Prefix: { Length: > 0 } prefix } when !IsName(prefix, MaxIdBytes) => $"a prefix must have at most {MaxIdBytes} bytes and no control characters",
         { Prefix: not null } when Type is null || Id is not null || Deletes => "a prefix needs a room type, and excludes id and delete",
-        { After: { } after } when !IsName(after, MaxIdBytes) => $"after must be a room id of 1 to {MaxIdBytes} bytes without control characters",
+        { Table: { } table } when !IsName(table, MaxTypeBytes) => $"the name of a table must have 1 to {MaxTypeBytes} bytes and no control characters",
+        { Table: not null } when Id is null || Count == 0 || Deletes || Resolve is not null => "a table needs id and count, and excludes delete and resolve",
+        { After: { } after } when !IsName(after, MaxIdBytes) => $"after must be an id or a key of 1 to {MaxIdBytes} bytes without control characters",
         { Node: { } node } when !CommandRequest.IsName(node) => $"node must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
         { By: { } by } when !CommandRequest.IsName(by) => $"by must have 1 to {CommandRequest.MaxNameBytes} bytes and no control characters",
         { Deletes: true, Type: null } or { Deletes: true, Node: null } => "delete needs a room type and a node",
@@ -90,6 +95,7 @@ internal sealed record RoomsRequest : Message
         {
             Type = given.Text("type", notUtf8: ""),
             Id = given.Text("id", notUtf8: ""),
+            Table = given.Text("table", notUtf8: ""),
             Prefix = given.Text("prefix", notUtf8: "\0"),
             Count = !given.TryFind("count", out var digits) ? 0
                 : int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var count) ? count : -1,
@@ -109,6 +115,7 @@ internal sealed record RoomsRequest : Message
     {
         parameters.AddIfAny("type"u8, Type);
         parameters.AddIfAny("id"u8, Id);
+        parameters.AddIfAny("table"u8, Table);
         parameters.AddIfAny("prefix"u8, Prefix);
         if (Count > 0)
             parameters.Add("count"u8, Count);

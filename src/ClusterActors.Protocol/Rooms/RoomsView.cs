@@ -28,6 +28,9 @@ internal sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyLis
     /// <summary>The stored rooms with the requested prefix; null if none was requested, or no worker has listed them.</summary>
     public SavedRooms? Saved { get; init; }
 
+    /// <summary>The requested page of a table; null if none was requested, or no worker has read it.</summary>
+    public SavedRows? Rows { get; init; }
+
     /// <summary>The subscribers of the requested room; null if no worker has listed them.</summary>
     [JsonInclude]
     internal RoomSubscribers? Subscribers { get; set; }
@@ -74,6 +77,7 @@ internal sealed record RoomsView(IReadOnlyList<RoomWorker> Workers, IReadOnlyLis
         {
             Deleted = views.Select(view => view.Deleted).FirstOrDefault(deleted => deleted is not null),
             Saved = views.Select(view => view.Saved).FirstOrDefault(saved => saved is not null),
+            Rows = views.Select(view => view.Rows).FirstOrDefault(rows => rows is not null),
             Subscribers = views.Select(view => view.Subscribers).FirstOrDefault(subscribers => subscribers is not null),
             Resolved = views.Select(view => view.Resolved).FirstOrDefault(resolved => resolved is not null),
             Schedules = views.Select(view => view.Schedules).FirstOrDefault(schedules => schedules is not null),
@@ -182,6 +186,10 @@ internal sealed record SavedRoom(ReadOnlyMemory<byte> State, IReadOnlyDictionary
     /// <summary>Those of the <see cref="Alarms"/> that wait for an operator.</summary>
     [JsonInclude]
     internal string[]? SetAsideAlarms { get; set; }
+
+    /// <summary>Its tables that have rows.</summary>
+    [JsonInclude]
+    internal SavedTable[]? Tables { get; set; }
 
     /// <summary>Its history; null if it has none.</summary>
     [JsonInclude]

@@ -42,6 +42,8 @@ internal static class RoomReports
             var view = new RoomsView([worker], [], operations.Context.Types.IsLive(key) ? [new RunningRoom(type, id, node)] : []);
             if (!readsStore)
                 return view;
+            if (request.Table is not null)
+                return view with { Rows = await RowsAsync(operations, key, request).ConfigureAwait(false) };
             var subscribers = SubscribersAsync(operations, key);
             return view with { Stored = await ReadAsync(operations, key).ConfigureAwait(false), Subscribers = await subscribers.ConfigureAwait(false) };
         }
@@ -85,6 +87,7 @@ internal static class RoomReports
                 Calls = SetAsideCalls.Describe(operations.Context, stored.Relations),
                 Jobs = JobReports.JobsOf(key, stored.Record, operations.Context.Node.Now),
                 SetAsideAlarms = [.. stored.Record.Alarms.Where(alarm => alarm.Value.IsSetAside).Select(alarm => alarm.Key).Order(StringComparer.Ordinal)],
+                Tables = TableReports.TablesOf(stored.Record.Tables),
                 History = await HistoryReports.HistoryOfAsync(operations.Features, key, stored.Record.History, timeout.Token).ConfigureAwait(false),
             };
         }
@@ -94,6 +97,23 @@ internal static class RoomReports
         }
 
         static SavedRoom Unreadable(string reason) => new(default, new Dictionary<string, DateTimeOffset>(), $"The room store cannot be read: {reason}");
+    }
+
+    private static async Task<SavedRows> RowsAsync(RoomOperations operations, RoomKey key, RoomsRequest request)
+    {
+        if (operations.Context.Hosting.State.Conflict is { } conflict)
+            return Unreadable(conflict);
+        using var timeout = operations.Context.Clock.NewTimeout(StoreTimeout);
+        try
+        {
+            return await TableReports.RowsOfAsync(operations.Context, key, request, timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            return Unreadable(ReasonOf(failure, timeout));
+        }
+
+        static SavedRows Unreadable(string reason) => new([], Problem: $"The rows cannot be read: {reason}");
     }
 
     private static async Task<RoomSubscribers?> SubscribersAsync(RoomOperations operations, RoomKey key)

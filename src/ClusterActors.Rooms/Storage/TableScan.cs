@@ -44,5 +44,6 @@ internal sealed class TableScan(RoomKey room, Func<RoomKey, Task<StoredRoom?>> r
         }
     }
 
-    private async Task<TableLog?> ReadLogAsync() => await read(room).ConfigureAwait(false) is { } stored ? RoomRecordJson.Read(stored.Json, out _).Tables : null;
+    private async Task<TableLog?> ReadLogAsync() =>
+        await read(room).ConfigureAwait(false) is { } stored ? RoomRecordJson.Read(stored.Json, out _).Tables : null;
 }

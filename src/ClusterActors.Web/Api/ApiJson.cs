@@ -30,6 +30,7 @@ internal static class ApiJson
 [JsonSerializable(typeof(SessionJson)), JsonSerializable(typeof(HistoryJson)), JsonSerializable(typeof(LostJson))]
 [JsonSerializable(typeof(Problem)), JsonSerializable(typeof(JsonNode)), JsonSerializable(typeof(DataJson)), JsonSerializable(typeof(RoomsJson))]
 [JsonSerializable(typeof(RoomListJson)), JsonSerializable(typeof(RoomJson)), JsonSerializable(typeof(RebalanceBody)), JsonSerializable(typeof(RebalanceJson))]
+[JsonSerializable(typeof(RoomRowsJson))]
 [JsonSerializable(typeof(SetAsideCallsBody)), JsonSerializable(typeof(ResolvedCallsJson))]
 [JsonSerializable(typeof(JobListJson)), JsonSerializable(typeof(JobsBody)), JsonSerializable(typeof(ChangedJobsJson))]
 [JsonSerializable(typeof(ScheduleListJson)), JsonSerializable(typeof(ScheduleBody))]

@@ -14,9 +14,12 @@ namespace ClusterActors.Web.Api;
 /// <summary>Serves the counts of rooms to viewers, and their ids and states to operators. It runs no code of a room.</summary>
 internal static class RoomsEndpoint
 {
+    private const int RowsPerPage = 50;
+
     private static readonly QueryParameter
         Type = new("type", "The room type. Required."),
         Id = new("id", "The room's id. Required."),
+        Table = new("table", "The table's name. Required."),
         Prefix = new("prefix", "Selects the rooms whose id begins with this text."),
         After = new("after", "For the next page: the value of next in the previous page.");
 
@@ -34,8 +37,16 @@ internal static class RoomsEndpoint
         routes.MapQuery<RoomJson>(
             "/api/v1/rooms/show",
             new("showRoom", "Returns where a room runs, what it has stored, and who listens to it. Requires operator access.", Type, Id),
-            async context => RoomJson.Of(
-                await AskForTypeAsync(context, new RoomsRequest { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") })));
+            async context => RoomJson.Of(await AskForRoomAsync(context, new RoomsRequest())));
+        routes.MapQuery<RoomRowsJson>(
+            "/api/v1/rooms/rows",
+            new("listRoomRows", "Lists the stored rows of a room's table. Requires operator access.", Type, Id, Table, After),
+            async context => RoomRowsJson.Of(await AskForRoomAsync(context, new RoomsRequest
+            {
+                Table = Table.TextIn(context) ?? throw Input.Invalid(Table.Name, "a table's name"),
+                After = After.TextIn(context),
+                Count = RowsPerPage,
+            })));
         routes.MapCommand<SetAsideCallsBody, ResolvedCallsJson>(
             "/api/v1/rooms/retry",
             new("retryRoomCalls", "Gives one-way calls that a room has set aside one more attempt."),
@@ -66,6 +77,9 @@ internal static class RoomsEndpoint
                 : Problem.WriteAsync(context, StatusCodes.Status503ServiceUnavailable, FailureCode.Unreachable, resolved.Problem));
             return null;
         }
+
+        Task<RoomsView> AskForRoomAsync(HttpContext context, RoomsRequest request) =>
+            AskForTypeAsync(context, request with { Id = Id.TextIn(context) ?? throw Input.Invalid(Id.Name, "a room's id") });
 
         Task<RoomsView> AskForTypeAsync(HttpContext context, RoomsRequest request) =>
             AskAsync(requests, node, request with { Type = Type.TextIn(context) ?? throw Input.Invalid(Type.Name, "a room type") }, context.RequestAborted);
@@ -147,6 +161,7 @@ internal sealed record RoomJson(
     [Description("The oldest 50 of them.")] RoomCall[] SetAside,
     [Description("How many watch its view or its history.")] int Watchers,
     [Description("Its jobs.")] RoomJob[] Jobs,
+    [Description("Its tables that have rows.")] SavedTable[] Tables,
     [Description("Its history; missing if it has none.")] RoomHistory? History,
     [Description("The names of those alarms that are set aside.")] string[] SetAsideAlarms)
 {
@@ -164,9 +179,27 @@ internal sealed record RoomJson(
         [.. view.Stored?.Calls?.SetAside ?? []],
         view.Watchers,
         view.Stored?.Jobs ?? [],
+        view.Stored?.Tables ?? [],
         view.Stored?.History,
         view.Stored?.SetAsideAlarms ?? []);
 }
+
+internal sealed record RoomRowsJson(
+    [Description("Up to 50 rows, in the order of their keys.")] RoomRowJson[] Rows,
+    [Description("The value of after for the next page; missing on the last.")] string? Next,
+    [Description("Why the rows cannot be read.")] string? Problem)
+{
+    public static RoomRowsJson Of(RoomsView view)
+    {
+        var page = view.Rows ?? SavedRows.NotRead;
+        return new([.. page.Rows.Select(row => new RoomRowJson(row.Key, row.Version, Encoding.UTF8.GetString(row.Json.Span)))], page.Next, page.Problem);
+    }
+}
+
+internal sealed record RoomRowJson(
+    [Description("The row's key.")] string Key,
+    [Description("The state version that has written the row. It is not migrated.")] int Version,
+    [Description("The row as JSON text.")] string Json);
 
 internal sealed record SetAsideCallsBody(
     [Required, Description("The type of the room that has sent the calls.")] Input<string> Type,

@@ -168,7 +168,8 @@ public class CallAnalyzerSpecs
         var all = await Compile(Tables).WithAnalyzers([new RoomTableAnalyzer()]).GetAllDiagnosticsAsync();
 
         var lines = Tables.ReplaceLineEndings("\n").Split('\n').Index().Where(line => line.Item.Contains("// CLA", StringComparison.Ordinal));
-        var errors = all.Where(each => each.Severity == DiagnosticSeverity.Error || each.Id == "AD0001").OrderBy(each => each.Location.SourceSpan.Start).ToList();
+        var errors = all.Where(each => each.Severity == DiagnosticSeverity.Error || each.Id == "AD0001")
+            .OrderBy(each => each.Location.SourceSpan.Start).ToList();
         Assert.Equal(lines.Select(line => (line.Index, line.Item[^6..])), errors.Select(each => (each.Location.GetLineSpan().StartLinePosition.Line, each.Id)));
         Assert.EndsWith(
             "Tagged.Tags uses the type List<string>, which can change. Use ImmutableArray<T> or ImmutableList<T> instead.",

@@ -153,7 +153,8 @@ public sealed class TableShapeSpecs
 
         var refusal = await RefusalOfAsync<RenamedTable>();
 
-        Assert.Contains("""lacks the table issues. If you have renamed it, keep the stored name with [RoomTable("issues")].""", refusal, StringComparison.Ordinal);
+        Assert.Contains(
+            """lacks the table issues. If you have renamed it, keep the stored name with [RoomTable("issues")].""", refusal, StringComparison.Ordinal);
         Assert.NotNull(await RefusalOfAsync<WithoutTables>());
         Assert.Null(await RefusalOfAsync<RenamedTable>(accepted: refusal!.Split('=')[^1]));
         await RunAsync<RenamedTable>(room => room.Tickets.Put("a", new(2)));
@@ -251,7 +252,8 @@ public sealed class TableShapeSpecs
             _store, policy is null ? null : options => options.Json.PropertyNamingPolicy = policy, services: services => services.AddRoom<TRoom>());
         var shapes = new FleetShapes(rooms.Store, rooms.Runtime.Clock, accepted, default);
         rooms.Runtime.Context.Attach(rooms.Runtime.Node with { Shapes = shapes }, rooms.Runtime.Monitor);
-        var refusal = await new ShapeCheck(rooms.Runtime, shapes, NoLogger.Instance, default).RunAsync(() => throw new InvalidOperationException(shapes.Problem));
+        var refusal = await new ShapeCheck(rooms.Runtime, shapes, NoLogger.Instance, default)
+            .RunAsync(() => throw new InvalidOperationException(shapes.Problem));
         shapes.EndCheck(refusal);
         return (rooms, refusal);
     }

@@ -38,6 +38,8 @@ public sealed class OpenApiSpecs
             ("get", "/api/v1/rooms", null, 200, "hosts"),
             ("get", "/api/v1/rooms/list?type=cart", null, 200, "problem"),
             ("get", "/api/v1/rooms/show?type=cart&id=a", null, 200, "alarms"),
+            ("get", "/api/v1/rooms/rows?type=cart&id=a&table=items", null, 200, "problem"),
+            ("get", "/api/v1/rooms/rows?type=cart&id=a", null, 400, "detail"),
             ("get", "/api/v1/rooms/show?type=cart", null, 400, "detail"),
             ("get", "/api/v1/rooms/list?type=cart&prefix=%0A", null, 400, "detail"),
             ("post", "/api/v1/rooms/retry", """{"type":"cart","id":"a"}""", 400, "detail"),

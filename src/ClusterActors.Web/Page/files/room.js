@@ -1,4 +1,4 @@
-// One room: its worker, subscribers, watchers, undelivered one-way calls, jobs, alarms, history and saved state. Showing it does not start it.
+// One room: its worker, subscribers, watchers, undelivered one-way calls, jobs, alarms, tables, history and saved state. Showing it does not start it.
 import { html, useEffect, useRef } from "./lib/preact.js";
 import { post } from "./api.js";
 import { useFailure } from "./failure.js";
@@ -6,6 +6,7 @@ import { count, duration, number } from "./fleet.js";
 import { stateText } from "./jobfigures.js";
 import { usePoll } from "./poll.js";
 import { indent } from "./roomfigures.js";
+import { Tables } from "./table.js";
 
 export function Room({ type, id }) {
   const { reply, at, why, reload } = usePoll(`rooms/show?${new URLSearchParams({ type, id })}`);
@@ -35,6 +36,7 @@ export function Room({ type, id }) {
           ? html`<span class="level-2">set aside</span>`
           : html`<span title=${new Date(due).toISOString()}>${dueText(due)}</span>`}</div></li>`)}
       <//>
+      ${reply.tables.length > 0 && html`<${Tables} type=${type} id=${id} tables=${reply.tables}/>`}
       ${history && html`<${Part} title="History" count=${history.last - history.first + 1}>
         ${history.newest.map((json, index) => html`<li><div><code>${json}</code><span class="quiet number">${number.format(history.last - index)}</span></div></li>`)}
       <//>`}

@@ -142,7 +142,7 @@ internal sealed class FleetImport(TransferFleet fleet, ExportFile file, ImportPl
         }
         catch (Exception failure) when (failure is FleetException or TransferException)
         {
-            return $"Cannot remove the newer history entries of the restored rooms. {failure.Message.TrimEnd('.')}.";
+            return $"Cannot remove the newer rows and history entries of the restored rooms. {failure.Message.TrimEnd('.')}.";
         }
     }
 

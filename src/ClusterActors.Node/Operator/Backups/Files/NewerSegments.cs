@@ -7,7 +7,7 @@ using ClusterActors.Store.Log;
 
 namespace ClusterActors.Node.Operator.Backups.Files;
 
-/// <summary>The history segments of overwritten rooms that the file does not have. No restored record names them, so no room removes them.</summary>
+/// <summary>The segments of overwritten rooms that the file does not have. No restored record names them, so no room removes them.</summary>
 /// <param name="fleet">The fleet, whose rooms must be held.</param>
 /// <param name="file">The file.</param>
 /// <param name="sources">Its stores that go to the fleet store.</param>

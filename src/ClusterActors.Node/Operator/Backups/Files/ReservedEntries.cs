@@ -12,7 +12,7 @@ namespace ClusterActors.Node.Operator.Backups.Files;
 /// <summary>The order in which an import writes. Rooms run meanwhile, so an entry comes after all that it needs or sets going.</summary>
 internal enum ImportStage
 {
-    /// <summary>The segments of histories, and shapes. A room that lacks them reports lost entries or unknown members.</summary>
+    /// <summary>The segments of histories and tables, and shapes. A room that lacks them reports lost data or unknown members.</summary>
     Segments,
 
     /// <summary>Rooms, and all other data.</summary>
