@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -10,6 +11,7 @@ using ClusterActors.Rooms.Records;
 
 namespace ClusterActors.Rooms.Tests;
 
+[SuppressMessage("Performance", "CA1852", Justification = "Users' rows need not be sealed.")]
 public sealed class RowFormatSpecs
 {
     private enum Stage { Open, Done }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using ClusterActors.Testing;
 
@@ -25,6 +26,7 @@ public sealed class TestRoomTableSpecs
 
         public void Handle(Add call) => _chores.Put(call.Key, call.Chore);
 
+        [SuppressMessage("Performance", "CA1859", Justification = "A handler returns the type that its call declares.")]
         public IReadOnlyDictionary<string, Chore> Handle(All query) => _chores;
 
         public void Handle(Keep call) => Save(new(_chores));
