@@ -144,10 +144,12 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
     }
 
     /// <summary>Ends all watches with a failure.</summary>
-    public void Fail(RoomException failure)
+    public void Fail(RoomException failure) => Fail(failure, _byName.Values);
+
+    private void Fail(RoomException failure, IEnumerable<WatchedTopic> topics)
     {
         var version = NewVersion(TopicValue.Of(failure));
-        foreach (var topic in _byName.Values.ToList())
+        foreach (var topic in topics.ToList())
             Show(topic, version);
         _pass.Start();
     }
@@ -239,6 +241,14 @@ internal sealed class RoomFeed(RoomContext context, RoomKey room, IActorRef acto
             context.Monitor.Failed(context.Types.Find(room.Type)!, room.Id, "watch", $"{failure!.Message} Its {Watchers} watchers on this worker wait.");
         else if (failure is not null)
             Fail(failure);
+
+        // A room with tables can lack the memory to load for as long as the others run. Only those who have a value wait for that.
+        if (failure is { Error: RoomError.Overloaded } && context.Types.Find(room.Type)!.Code.Tables.Count > 0)
+        {
+            var refusal = new RoomException(RoomError.Overloaded, "The room cannot be watched now. Try again later.") { Code = ClientRefusal.OverloadedCode };
+            Fail(refusal, _byName.Values.Where(topic => topic.Current.Number == 0));
+        }
+
         _cancel.Cancel();
         _cancel = new CancellationTokenSource();
         _id = Random.Shared.NextInt64();

@@ -49,6 +49,18 @@ public class TableMemorySpecs
     }
 
     [Fact]
+    public async Task A_new_watch_of_a_room_whose_rows_do_not_fit_is_refused()
+    {
+        await using var shelf = new Shelf(await FilledAsync(rows: 120, "a"));
+        shelf.Rooms.Runtime.Memory.Start(new Container(() => 1));
+        await using var watch = shelf.Room.WatchAsync(new Browse(Step: 0)).Read();
+
+        var failure = await Assert.ThrowsAsync<RoomException>(watch.NextAsync);
+
+        Assert.Equal((RoomError.Overloaded, "overloaded"), (failure.Error, failure.Code));
+    }
+
+    [Fact]
     public async Task A_large_room_waits_until_an_idle_one_has_stopped_and_holds_up_no_small_one()
     {
         var store = await FilledAsync(rows: 40, "a", "b");
