@@ -144,10 +144,12 @@ internal sealed class FieldWalks(bool followsDelegates = false)
     public Action<FieldTrail, object>? Of(Type type) =>
         _walks.GetOrAdd(type, static (type, ofClosure) => (ofClosure ? OfClosurePart(type) : null) ?? Compile(type), followsDelegates);
 
-    private static Action<FieldTrail, object>? OfClosurePart(Type type) =>
-        type.IsAssignableTo(typeof(Delegate)) ? NoteTargets
-        : type.IsAssignableTo(typeof(Room)) || type.IsAssignableTo(typeof(IRoomTable)) ? static (_, _) => { }
-        : null;
+    private static Action<FieldTrail, object>? OfClosurePart(Type type)
+    {
+        if (type.IsAssignableTo(typeof(Room)) || type.IsAssignableTo(typeof(IRoomTable)))
+            return static (_, _) => { };
+        return type.IsAssignableTo(typeof(Delegate)) ? NoteTargets : null;
+    }
 
     private static void NoteTargets(FieldTrail trail, object value)
     {
