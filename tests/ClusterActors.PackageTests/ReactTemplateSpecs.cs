@@ -10,7 +10,7 @@ public sealed class ReactTemplateSpecs(Packages packages)
     private const string Types = "web/src/rooms.d.ts";
 
     [SkippableFact]
-    public async Task It_passes_its_tests_and_is_published_with_a_page_whose_demo_login_works_only_in_development()
+    public async Task A_new_project_passes_its_tests_and_is_published_with_a_page_whose_demo_login_works_only_in_development()
     {
         Skip.IfNot(Tools.Has("node") && Tools.Has("npm") && Browser.IsThere, "needs Node.js, npm and chromium");
         string[] ofTest = ["--debug:custom-hive", packages.Within("react-templates")];

@@ -104,7 +104,7 @@ public sealed class ApplicationHealthSpecs
     }
 
     [Fact]
-    public async Task What_is_unknown_does_not_count_as_well()
+    public async Task A_failed_or_missing_reply_is_reported_as_a_problem()
     {
         var failed = await ApplicationHealth.ReadAsync(Task.FromException<RoomsView>(new PushException("timeout", "No reply.")), Task.FromResult(Quiet));
         var restarted = new ApplicationHealth(Rooms with { Silent = ["a"] }, Quiet with { Silent = ["a", "b"] });

@@ -82,7 +82,7 @@ public class TableLogSpecs
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task It_has_the_last_change_of_each_row_through_any_order_of_steps_and_a_purge_leaves_nothing_else(int seed)
+    public async Task After_any_order_of_steps_a_log_has_the_last_change_of_each_row_and_a_purge_leaves_nothing_else(int seed)
     {
         var random = new Random(seed);
         var tree = new Tree();
