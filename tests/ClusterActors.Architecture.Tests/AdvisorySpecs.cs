@@ -68,11 +68,8 @@ public sealed class AdvisorySpecs : IDisposable
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)).ToList())
             start.Environment.Remove(name);
         start.Environment["DOTNET_CLI_UI_LANGUAGE"] = "en";
-        using var process = Process.Start(start)!;
-        var errors = process.StandardError.ReadToEndAsync();
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, output + await errors);
+        var run = await Process.RunAndCaptureTextAsync(start);
+        return (run.ExitStatus.ExitCode, run.StandardOutput + run.StandardError);
     }
 
     private async Task AnswerAsync()

@@ -68,14 +68,8 @@ public class RoomSimulationSpecs
 
     private static async Task<(int ExitCode, string Output)> RunAsync(params string[] args)
     {
-        var start = new ProcessStartInfo(
-            Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", [typeof(Program).Assembly.Location, .. args])
-        {
-            RedirectStandardOutput = true,
-        };
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        return (process.ExitCode, output);
+        var dotnet = Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet";
+        var run = await Process.RunAndCaptureTextAsync(dotnet, [typeof(Program).Assembly.Location, .. args]);
+        return (run.ExitStatus.ExitCode, run.StandardOutput + run.StandardError);
     }
 }

@@ -166,14 +166,14 @@ public sealed partial class NodeProcess : IAsyncDisposable
     public void Send(Signal signal)
     {
         Requires.Linux("signals");
-        Assert.Equal(0, Kill(_process.Id, (int)signal));
+        Assert.True(_process.Signal((PosixSignal)signal));
     }
 
     /// <summary>Sends a signal to a process that may be ending.</summary>
     public void SendIfRunning(Signal signal)
     {
         if (!_process.HasExited)
-            _ = Kill(_process.Id, (int)signal);
+            _process.Signal((PosixSignal)signal);
     }
 
     /// <summary>Stops it until <see cref="Signal.Continue"/>. A signal returns before the last thread has taken notice: what is sent to it after this finds none awake.</summary>
@@ -235,9 +235,6 @@ public sealed partial class NodeProcess : IAsyncDisposable
 
     [GeneratedRegex("ready: node \\S+, business ports (?<business>\\S+), cluster port (?<cluster>[^\\s,]+), akka port (?<akka>[^\\s\"]+)")]
     private static partial Regex ReadyLine();
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    private static partial int Kill(int process, int signal);
 
     private void Keep(string? line)
     {

@@ -98,10 +98,8 @@ public sealed class PostgreSqlServer : IAsyncLifetime
         // PostgreSQL refuses to run as root.
         string[] command = [.. Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : Array.Empty<string>(), Path.Combine(Programs!, program), .. arguments];
         var start = new ProcessStartInfo(command[0], command[1..]) { WorkingDirectory = "/", RedirectStandardOutput = true, RedirectStandardError = true };
-        using var process = Process.Start(start)!;
-        var output = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}: {string.Concat(output)}");
+        var run = await Process.RunAndCaptureTextAsync(start);
+        Assert.True(run.ExitStatus.ExitCode == 0, $"{program} ended with {run.ExitStatus.ExitCode}: {run.StandardOutput}{run.StandardError}");
     }
 
     private async Task StartAsync()

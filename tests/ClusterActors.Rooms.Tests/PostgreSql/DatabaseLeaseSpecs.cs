@@ -47,12 +47,8 @@ public sealed class DatabaseLeaseSpecs : IAsyncLifetime
     private static Task<DatabaseView> ExchangeAsync(PostgreSqlLeaseDatabase lease, LeaseChange? change) =>
         lease.ExchangeAsync(new DatabaseRequest(Self, Epoch: 0, Lease, IsLeaving: false, change), default);
 
-    private static async Task SignalAsync(string signal, string process)
-    {
-        using var shell = Process.Start("sh", ["-c", $"kill {signal} {process}"]);
-        await shell.WaitForExitAsync();
-        Assert.Equal(0, shell.ExitCode);
-    }
+    private static async Task SignalAsync(string signal, string process) =>
+        Assert.Equal(0, (await Process.RunAsync("sh", ["-c", $"kill {signal} {process}"])).ExitCode);
 
     private static async Task RestartedAsync(string connection, string oldLogWriter)
     {

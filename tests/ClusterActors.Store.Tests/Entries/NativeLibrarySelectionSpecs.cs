@@ -52,15 +52,15 @@ public sealed class NativeLibrarySelectionSpecs
         {
             WorkingDirectory = folder,
             RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
 
         // Those of the build that runs these tests mean nothing here.
         foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("MSBUILD", StringComparison.OrdinalIgnoreCase)).ToList())
             start.Environment.Remove(name);
-        using var process = Process.Start(start)!;
-        var output = await process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync();
-        Assert.True(process.ExitCode == 0, output);
+        var run = await Process.RunAndCaptureTextAsync(start);
+        var output = run.StandardOutput;
+        Assert.True(run.ExitStatus.ExitCode == 0, output + run.StandardError);
         return JsonElement.Parse(output.AsSpan(output.IndexOf('{', StringComparison.Ordinal))).GetProperty("Items").GetProperty("ResolvedFileToPublish")
             .EnumerateArray().Select(file => file.GetProperty("FullPath").GetString()!);
     }

@@ -39,8 +39,7 @@ public sealed class DurableFileSpecs : IDisposable
     {
         Requires.Linux("a named pipe, which accepts writes but cannot be synced");
         _file.Write("old"u8);
-        using (var mkfifo = Process.Start("mkfifo", [_file.FilePath + ".tmp"]))
-            mkfifo.WaitForExit();
+        Assert.Equal(0, Process.Run("mkfifo", [_file.FilePath + ".tmp"]).ExitCode);
 
         // Linux opens a pipe for both directions without waiting for a peer.
         using var reader = File.OpenHandle(_file.FilePath + ".tmp", FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);

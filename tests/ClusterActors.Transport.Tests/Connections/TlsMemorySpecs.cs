@@ -26,10 +26,9 @@ public sealed class TlsMemorySpecs
     {
         Skip.IfNot(OperatingSystem.IsLinux(), "Only OpenSSL on Linux releases its buffers.");
         var dotnet = Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", "..", "dotnet");
-        var start = new ProcessStartInfo(dotnet, [typeof(Program).Assembly.Location, Command]) { RedirectStandardOutput = true };
-        using var process = Process.Start(start)!;
+        using var limit = new CancellationTokenSource(Eventually.Limit);
 
-        var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(Eventually.Limit);
+        var output = (await Process.RunAndCaptureTextAsync(dotnet, [typeof(Program).Assembly.Location, Command], limit.Token)).StandardOutput;
 
         // A client takes 19 KiB, an accepted link 32 KiB and a dialed link 47 KiB. The two buffers would add 33 KiB.
         Assert.Collection(
