@@ -23,8 +23,7 @@ internal sealed record FleetServer(string Node, ServerState State, string? Addre
     public bool IsLost => State is ServerState.Unreachable or ServerState.Gone;
 
     /// <summary>Whether it serves clients only through its own ports, and has none open. Such a worker reports no capacity.</summary>
-    /// <remarks>Before version 0.17 it reports its full capacity, and only the clients that it has had show that it needs a port.</remarks>
-    public bool LacksPort => Reported?.Report is { Port: 0, Hosted: false } and ({ MaxClientCount: 0 } or { ClientTotal: > 0 });
+    public bool LacksPort => Reported?.Report is { Port: 0, Hosted: false, MaxClientCount: 0 };
 
     /// <summary>Whether it is an instance of an application, which needs no client port.</summary>
     public bool IsApplication => Reported is { Report.Port: 0, Report.Release: not null } && !LacksPort;
@@ -52,7 +51,7 @@ internal static class FleetServers
     {
         var dismissed = (data?.Dismissed ?? []).Except(HoldersOf(data)).ToHashSet(StringComparer.Ordinal);
         bool Remains(FleetServer server) => !server.IsLost || !dismissed.Contains(server.Node);
-        List<FleetServer> servers = [.. view.Nodes.Select(server => Of(server, view.Events)).Where(Remains)];
+        List<FleetServer> servers = [.. view.Nodes.Select(Of).Where(Remains)];
         var listed = servers.Select(server => server.Node).ToHashSet(StringComparer.Ordinal);
         var absent = Absent(view, data).Where(Remains).ToList();
         var hasNamelessVoter = false;
@@ -74,22 +73,11 @@ internal static class FleetServers
     public static ServerState StateOf(VoterView voter) =>
         !voter.Linked ? ServerState.Unreachable : voter.Seen > VoterLateAfterMs ? ServerState.Late : ServerState.Up;
 
-    private static FleetServer Of(ServerView server, IReadOnlyList<FleetEvent> events) =>
+    private static FleetServer Of(ServerView server) =>
         new(server.Node, server.State, server.ClustersPort > 0 ? new ServerAddress(server.Ip, server.ClustersPort).ToString() : null)
         {
             Reported = server,
-            HasLeft = server.State == ServerState.Gone ? server.Left ?? HasLeft(server.Node, events) : null,
-        };
-
-    // A manager before version 0.17 tells it only through its events.
-    private static bool? HasLeft(string node, IReadOnlyList<FleetEvent> events) =>
-        events.Where(happened => happened.Node == node && happened.Kind is not (FleetEventKind.Command or FleetEventKind.Refused))
-            .Select(happened => happened.Kind)
-            .ToArray() switch
-        {
-            [.., FleetEventKind.Unreachable, FleetEventKind.Gone] => false,
-            [.., FleetEventKind.Gone] => true,
-            _ => null,
+            HasLeft = server.State == ServerState.Gone ? server.Left : null,
         };
 
     private static HashSet<string> HoldersOf(DataView? data) => (data?.Stores ?? []).SelectMany(store => store.Holders).ToHashSet(StringComparer.Ordinal);

@@ -87,15 +87,15 @@ public sealed class FleetHealthSpecs
     [Fact]
     public void Workers_whose_ports_are_closed_accept_no_clients_but_an_application_needs_no_port()
     {
-        var (closed, closedOfVersion016) = (Worker("a", WithoutPort with { MaxClientCount = 0 }), Worker("b", WithoutPort with { ClientTotal = 3 }));
+        var closed = Worker("a", WithoutPort with { MaxClientCount = 0 });
         var (withHubs, withoutHubs) = (Worker("c", WithoutPort with { Hosted = true, ClientTotal = 3 }), Worker("d", WithoutPort));
 
-        Assert.Equal("Error: No worker accepts clients", Lines(Fleet(closed, closedOfVersion016, withoutHubs))[0]);
-        Assert.EndsWith("0/0 clients", StatusTable.Headline(Fleet(closed, closedOfVersion016), 200), StringComparison.Ordinal);
+        Assert.Equal("Error: No worker accepts clients", Lines(Fleet(closed, withoutHubs))[0]);
+        Assert.EndsWith("0/0 clients", StatusTable.Headline(Fleet(closed), 200), StringComparison.Ordinal);
         Assert.Empty(Lines(Fleet(withHubs)).Concat(Lines(Fleet(withoutHubs))));
         Assert.Equal(
             ["c", "d"],
-            FleetServers.Of(Fleet(closed, closedOfVersion016, withHubs, withoutHubs), null).Where(server => server.IsApplication).Select(server => server.Node));
+            FleetServers.Of(Fleet(closed, withHubs, withoutHubs), null).Where(server => server.IsApplication).Select(server => server.Node));
     }
 
     [Fact]
@@ -127,17 +127,6 @@ public sealed class FleetHealthSpecs
 
         static IEnumerable<string> Missing(ViewReply view, DataView? data) =>
             FleetServers.Of(view, data).Where(server => server.Node is not ("a" or "m")).Select(server => $"{server.Node} {server.StateWord}");
-    }
-
-    [Theory]
-    [InlineData("Info: b has left", FleetEventKind.Came, FleetEventKind.Gone, FleetEventKind.Command)]
-    [InlineData("Error: b is lost. If it will not return, run 'decommission b'", FleetEventKind.Unreachable, FleetEventKind.Gone)]
-    [InlineData("Warning: b is gone")]
-    internal void The_events_of_an_older_manager_tell_whether_a_server_has_left(string expected, params FleetEventKind[] kinds)
-    {
-        var view = Fleet(Worker("a"), Worker("b") with { State = ServerState.Gone });
-
-        Assert.Equal([expected], Lines(view with { Events = [.. kinds.Select((kind, time) => new FleetEvent(time, kind, "b", ""))] }));
     }
 
     [Fact]

@@ -46,16 +46,12 @@ public sealed class EventAccessSpecs
     [Fact]
     public void A_redacted_snapshot_names_only_the_servers_that_shut_down_gracefully()
     {
-        var view = new ViewReply(3, null, 0, "manager", [Server("stopped", ServerState.Gone), Server("crashed", ServerState.Gone), Server("restarted", ServerState.Up)])
+        var view = new ViewReply(3, null, 0, "manager", [Server("stopped", hasLeft: true), Server("crashed", hasLeft: false), Server("restarted", hasLeft: null)])
         {
             Events =
             [
                 new(1, FleetEventKind.Command, "stopped", "drain by bo@10.0.0.7"),
                 new(2, FleetEventKind.Gone, "stopped", ""),
-                new(3, FleetEventKind.Unreachable, "crashed", ""),
-                new(4, FleetEventKind.Gone, "crashed", ""),
-                new(5, FleetEventKind.Gone, "restarted", ""),
-                new(6, FleetEventKind.Came, "restarted", ""),
             ],
         };
 
@@ -65,7 +61,8 @@ public sealed class EventAccessSpecs
         Assert.DoesNotContain("10.0.0.7", snapshot.Redacted, StringComparison.Ordinal);
         Assert.EndsWith("\"left\":[\"stopped\"]}\n\n", snapshot.Redacted, StringComparison.Ordinal);
 
-        static ServerView Server(string node, ServerState state) => new(node, state, "127.0.0.1", 1, 1, 0, new ServerReport());
+        static ServerView Server(string node, bool? hasLeft) =>
+            new(node, hasLeft is null ? ServerState.Up : ServerState.Gone, "127.0.0.1", 1, 1, 0, new ServerReport()) { Left = hasLeft };
     }
 
     private static async Task<StreamReader> OpenStreamAsync(WebNode node, string? secret)
