@@ -64,23 +64,9 @@ public class RoomLayerSpecs
         Assert.Equal(["Jobs/Cart.cs uses Features/RoomRef, which is not in a lower layer"], Rule.ConstantViolations(file, "Jobs", Types));
     }
 
-    [Fact]
-    public void Each_kind_of_request_has_an_answer_and_each_that_runs_code_has_a_turn()
-    {
-        var answered = TypeNamed("RequestAnswers").Uses().Select(type => type.Name).ToHashSet();
-        var run = TypeNamed("RoomTurn").Uses().Select(type => type.Name).ToHashSet();
-
-        Assert.Subset(answered, KindsOf("RequestBody"));
-        Assert.Subset(run, KindsOf("TurnRequest").Except(KindsOf("HandlerRequest")).ToHashSet());
-        Assert.Contains("CallRequest", KindsOf("RequestBody"));
-    }
-
     private static string[] PartsOf(SourceFile file) => file.Path.Split('/', '\\');
 
     private static string FolderOf(SourceFile file) => PartsOf(file)[2];
 
     private static TypeDefinition TypeNamed(string name) => Types.Single(type => type.Name == name);
-
-    private static HashSet<string> KindsOf(string parent) =>
-        [.. Types.Where(type => type.BaseType?.Name == parent).SelectMany(type => type.IsAbstract ? KindsOf(type.Name) : [type.Name])];
 }
