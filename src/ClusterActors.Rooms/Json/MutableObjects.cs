@@ -48,6 +48,11 @@ internal sealed class MutableObjects(Predicate<object> hasChanged, object? wante
     /// <param name="type">The class.</param>
     /// <param name="fields">Its stored fields.</param>
     public static bool CanChange(Type type, FieldInfo[] fields) =>
+        LooksMutable(type, fields) && (IsMutableCollection(type) || Array.Exists(fields, field => FieldWriters.MayWriteLater(type, field)));
+
+    /// <summary>Whether the declaration of a class allows changes. The collections in its members then count as held.</summary>
+    /// <inheritdoc cref="CanChange" path="/param"/>
+    public static bool LooksMutable(Type type, FieldInfo[] fields) =>
         !type.IsValueType
         && (Array.Exists(fields, field => !field.IsInitOnly && (field.IsPublic || !IsFSharpRecord(type))) || IsMutableCollection(type));
 

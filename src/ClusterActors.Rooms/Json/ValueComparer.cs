@@ -32,7 +32,11 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
     /// <param name="Comparer">The comparer of a set or a dictionary.</param>
     /// <param name="Item">The declared type of a collection's items.</param>
     /// <param name="IsMutable">Whether an object can change, apart from the objects that it refers to.</param>
-    private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer, Type? Item = null, bool IsMutable = false);
+    private sealed record Shape(JsonTypeInfoKind Kind, FieldInfo[] Fields, PropertyInfo? Comparer, Type? Item = null, bool IsMutable = false)
+    {
+        /// <inheritdoc cref="MutableObjects.LooksMutable" path="/summary"/>
+        public bool LooksMutable { get; init; }
+    }
 
     /// <summary>Ends cycles, and limits the recursion. Most values are shallow, so it begins to remember objects only at a certain depth.</summary>
     private struct CycleGuard
@@ -177,7 +181,10 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
         if (contract.Kind == JsonTypeInfoKind.None || (isCollection && !typeof(IEnumerable).IsAssignableFrom(type)))
             return new Shape(JsonTypeInfoKind.None, [], null, IsMutable: type == typeof(byte[]));
         var fields = FieldsOf(type, isCollection, owner.comparesCopies);
-        return new Shape(contract.Kind, fields, isCollection ? RoomContracts.ComparerOf(type) : null, contract.Item, MutableObjects.CanChange(type, fields));
+        return new Shape(contract.Kind, fields, isCollection ? RoomContracts.ComparerOf(type) : null, contract.Item, MutableObjects.CanChange(type, fields))
+        {
+            LooksMutable = MutableObjects.LooksMutable(type, fields),
+        };
     }, (options, comparesCopies));
 
     private Difference? Compare(object? value, object? copy, Type? declared, ref CycleGuard trail)
@@ -238,7 +245,7 @@ internal sealed class ValueComparer(JsonSerializerOptions options, bool compares
 
     private Difference? CompareFields(object value, object copy, Shape shape, ref CycleGuard trail)
     {
-        var isHeld = shape.IsMutable || trail.Mutable?.IsHeld == true;
+        var isHeld = shape.LooksMutable || trail.Mutable?.IsHeld == true;
         foreach (var field in shape.Fields)
         {
             // The fields of a collection are its own business. It counts as mutable if it offers a way to change them.

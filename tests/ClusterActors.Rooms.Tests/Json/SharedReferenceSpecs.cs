@@ -38,7 +38,44 @@ public class SharedReferenceSpecs
     [CompilationMapping(SourceConstructFlags.RecordType)]
     private sealed class Suit(string name)
     {
-        public string Name => name;
+        public string Name { get; internal set; } = name;
+    }
+
+    private abstract class Enumeration<TId>
+    {
+        protected Enumeration(TId id) => Id = id;
+
+        public TId Id { get; protected set; }
+    }
+
+    private sealed class Status(int id) : Enumeration<int>(id);
+
+    private sealed class Counter(int id) : Enumeration<int>(id)
+    {
+        public Action Incrementer(int step) => () => Id += step;
+    }
+
+    private sealed class Money(decimal amount, Status status)
+    {
+        private string _currency = "EUR";
+
+        public decimal Amount => amount;
+
+        public Status Status { get; private set; } = status;
+
+        public string Currency { get => _currency; init => _currency = value.ToUpperInvariant(); }
+    }
+
+    private sealed class Account
+    {
+        public int Balance { get; private set; }
+
+        public void Deposit() => Balance++;
+    }
+
+    private sealed class Chart
+    {
+        public List<int> Doses { get; private set; } = [];
     }
 
     private sealed record Pair<T>(T First, T Second);
@@ -181,6 +218,20 @@ public class SharedReferenceSpecs
         Assert.NotEmpty(Write(Twice(ImmutableHashSet.Create(1))));
         Assert.NotEmpty(Write(new List<IReadOnlyList<string>> { card.Tags, card.Tags }));
         Assert.NotEmpty(Write(new List<Card> { card, card with { Name = "King" } }));
+    }
+
+    [Fact]
+    public void A_value_object_may_be_shared_unless_a_method_can_change_it()
+    {
+        var (counter, account) = (new Counter(1), new Account());
+        counter.Incrementer(step: 1)();
+        account.Deposit();
+
+        Assert.NotEmpty(Write(new Cursor<Status>(new(1))));
+        Assert.NotEmpty(Write(Twice(new Money(0, new(1)))));
+        AssertRefused(Twice(counter));
+        AssertRefused(Twice(account));
+        AssertRefused(Twice(new Chart()));
     }
 
     [Fact]
