@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -10,6 +11,9 @@ namespace ClusterActors.Rooms.Json;
 internal sealed class JsonCarrier
 {
     private static readonly DateTimeOffset SampleTime = new(2030, 1, 2, 13, 37, 0, TimeSpan.Zero);
+
+    // The order of their items can depend on hash codes, which differ between processes.
+    private static readonly Type[] HashedSets = [typeof(ImmutableHashSet<>), typeof(IImmutableSet<>), typeof(IReadOnlySet<>), typeof(ISet<>)];
 
     private readonly RoomJson _application;
     private readonly RoomJson _json;
@@ -42,8 +46,9 @@ internal sealed class JsonCarrier
     /// <summary>The contract that <see cref="Write(object?)"/> uses. It has the names of enums, also where <see cref="Contract"/> has numbers.</summary>
     public JsonTypeInfo Written { get; }
 
-    /// <summary>Whether equal values may have different JSON, because the application's code writes some of it.</summary>
-    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract);
+    /// <summary>Whether equal values may have different JSON, because the application's code writes some of it, or they have a set.</summary>
+    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract)
+        || TypeModel.ContractsIn(Contract).Any(part => part.Type.IsGenericType && HashedSets.Contains(part.Type.GetGenericTypeDefinition()));
 
     private JsonTypeInfo ForKeys => field ??= EnumNames.HasUnion(Contract) ? _json.ForKeys.GetTypeInfo(Contract.Type) : Contract;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -38,6 +39,14 @@ public class ConverterKeySpecs
 
     private sealed record WithModifier(string Number) : IRoomCall<int>;
 
+    /// <summary>A set has these in the order of their insertion, as it has strings in another order in each process.</summary>
+    private sealed record Tag(string Name)
+    {
+        public override int GetHashCode() => 0;
+    }
+
+    private sealed record WithSet(ImmutableHashSet<Tag> Tags) : IRoomCall<int>;
+
     private sealed record Account(int Charges, Card? Last);
 
     private sealed record Steps(Dictionary<string, Func<Task>> ByName);
@@ -56,6 +65,8 @@ public class ConverterKeySpecs
         public int Handle(WithAttribute call) => Add(new Card(call.Number));
 
         public int Handle(WithModifier call) => Add(new Card(call.Number));
+
+        public int Handle(WithSet call) => Add(new Card($"{call.Tags.Count}"));
 
         protected override Account Initial() => new(0, null);
 
@@ -123,6 +134,19 @@ public class ConverterKeySpecs
         Assert.Equal("1 2 3", await rooms.Room.CallOnceAsync(order, "k"));
         Assert.Equal(1, await rooms["counter"].CallAsync(new Count()));
         Assert.Equal("4 5 6", await rooms.Room.CallOnceAsync(order, "other"));
+    }
+
+    [Fact]
+    public async Task The_order_of_a_set_does_not_make_a_repeat_another_call()
+    {
+        await using var rooms = Start("nonce");
+        var account = rooms.Runtime.Get<AccountRoom>("a");
+
+        Assert.Equal(1, await account.CallOnceAsync(new WithSet([new("a"), new("b")]), "k"));
+        Assert.Equal(1, await account.CallOnceAsync(new WithSet([new("b"), new("a")]), "k"));
+
+        var refusal = await Assert.ThrowsAsync<RoomException>(() => account.CallOnceAsync(new WithSet([new("a"), new("c")]), "k"));
+        Assert.Equal("key-reused", refusal.Code);
     }
 
     [Fact]
