@@ -38,6 +38,7 @@ internal sealed record JobsRequest : Message
     private const string Orders = "cancel, retry, drop, run, pause or resume";
     private const int MaxKeyBytes = 1024;
     private const int MaxAfterBytes = 1024;
+    private const int MaxOnceBytes = 128;
 
     /// <summary>Parameter <c>count</c>: how many jobs to list.</summary>
     public int Count { get; init; }
@@ -66,6 +67,9 @@ internal sealed record JobsRequest : Message
     /// <summary>Parameter <c>schedule</c>: the name of the schedule that is changed.</summary>
     public string? Schedule { get; init; }
 
+    /// <summary>Parameter <c>once</c>: the id of an order to run. A repeat with that id gets the first reply, and starts no run.</summary>
+    public string? Once { get; init; }
+
     /// <summary>Parameter <c>by</c>: the caller's name for the audit log.</summary>
     public string? By { get; init; }
 
@@ -81,6 +85,7 @@ internal sealed record JobsRequest : Message
         { Key: { } key } when !RoomsRequest.IsName(key, MaxKeyBytes) => $"the key of a job must have 1 to {MaxKeyBytes} bytes and no control characters",
         { Schedule: { } name } when !RoomsRequest.IsName(name, RoomsRequest.MaxIdBytes) =>
             $"the name of a schedule must have 1 to {RoomsRequest.MaxIdBytes} bytes and no control characters",
+        { Once: { } once } when !RoomsRequest.IsName(once, MaxOnceBytes) => $"the id of an order must have 1 to {MaxOnceBytes} bytes and no control characters",
         { Order: null } => (Id ?? Key ?? Schedule) is null ? null : "id, key and schedule need an order",
         { Order: JobsOrder.Run or JobsOrder.Pause or JobsOrder.Resume } =>
             Schedule is not null && (Type ?? Key) is null ? null : "run, pause and resume need a schedule, and exclude type, id and key",
@@ -101,6 +106,7 @@ internal sealed record JobsRequest : Message
             Id = given.Text("id", notUtf8: ""),
             Key = given.Text("key", notUtf8: ""),
             Schedule = given.Text("schedule", notUtf8: ""),
+            Once = given.Text("once", notUtf8: ""),
             By = given.Name("by"),
         };
         return request.WhyNot() is { } wrong ? given.Refuse(wrong) : request;
@@ -122,6 +128,7 @@ internal sealed record JobsRequest : Message
         parameters.AddIfAny("id"u8, Id);
         parameters.AddIfAny("key"u8, Key);
         parameters.AddIfAny("schedule"u8, Schedule);
+        parameters.AddIfAny("once"u8, Once);
         parameters.AddIfAny("by"u8, By);
     }
 }

@@ -68,16 +68,20 @@ internal sealed class Schedules(RoomContext context, JobRunner runner, Func<stri
     }
 
     /// <summary>Begins a run for the current time, also while the schedule is paused. Its next time stays.</summary>
+    /// <remarks>A repeat with the same <paramref name="key"/> gets the first reply, and begins no run.</remarks>
     /// <exception cref="RoomException">The call has failed, or is refused with <c>no-schedule</c>, <c>running</c> or <c>unregistered</c>.</exception>
-    public Task<ScheduleStatus> RunNowAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.RunNow(), cancellation);
+    public Task<ScheduleStatus> RunNowAsync(string name, string? key, CancellationToken cancellation = default) =>
+        CommandAsync(name, new ScheduleRoom.RunNow(), key, cancellation);
 
     /// <summary>Lets no further run begin. A run in progress goes on.</summary>
     /// <exception cref="RoomException">It is refused with the code <c>no-schedule</c>, or the call has failed.</exception>
-    public Task<ScheduleStatus> PauseAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.SetPaused(true), cancellation);
+    public Task<ScheduleStatus> PauseAsync(string name, CancellationToken cancellation) =>
+        CommandAsync(name, new ScheduleRoom.SetPaused(true), key: null, cancellation);
 
     /// <summary>Ends a pause. The times that have passed meanwhile are skipped.</summary>
     /// <inheritdoc cref="PauseAsync" path="/exception"/>
-    public Task<ScheduleStatus> ResumeAsync(string name, CancellationToken cancellation) => CommandAsync(name, new ScheduleRoom.SetPaused(false), cancellation);
+    public Task<ScheduleStatus> ResumeAsync(string name, CancellationToken cancellation) =>
+        CommandAsync(name, new ScheduleRoom.SetPaused(false), key: null, cancellation);
 
     /// <summary>Offers one of this worker's schedules to its room. It never throws.</summary>
     public async Task RefreshAsync(Schedule schedule)
@@ -129,11 +133,12 @@ internal sealed class Schedules(RoomContext context, JobRunner runner, Func<stri
         }
     }
 
-    private async Task<ScheduleStatus> CommandAsync(string name, IRoomCall<ScheduleStatus> command, CancellationToken cancellation)
+    private async Task<ScheduleStatus> CommandAsync(string name, IRoomCall<ScheduleStatus> command, string? key, CancellationToken cancellation)
     {
         if (!RoomNames.IsId(name))
             throw new RoomException(RoomError.Refused, $"The fleet has no schedule named {Wording.Quote(name)}.") { Code = "no-schedule" };
-        return Note(await roomOf(name).CallAsync(command, cancellation).ConfigureAwait(false));
+        var room = roomOf(name);
+        return Note(await (key is null ? room.CallAsync(command, cancellation) : room.CallOnceAsync(command, key, cancellation)).ConfigureAwait(false));
     }
 
     /// <summary>Reports a schedule that is late, if its room cannot do that.</summary>

@@ -68,7 +68,7 @@ internal static class JobOperations
                 JobsOrder.Cancel => DecideAsync(WorkAction.Cancel, "is running, waiting or failing"),
                 JobsOrder.Retry => DecideAsync(WorkAction.Retry, "is set aside or failing"),
                 JobsOrder.Drop => DecideAsync(WorkAction.Drop, "is set aside"),
-                JobsOrder.Run => ShowAsync(operations.Features.Schedules.RunNowAsync(request.Schedule!, timeout)),
+                JobsOrder.Run => ShowAsync(operations.Features.Schedules.RunNowAsync(request.Schedule!, request.Once, timeout)),
                 JobsOrder.Pause => ShowAsync(operations.Features.Schedules.PauseAsync(request.Schedule!, timeout)),
                 _ => ShowAsync(operations.Features.Schedules.ResumeAsync(request.Schedule!, timeout)),
             }).ConfigureAwait(false);

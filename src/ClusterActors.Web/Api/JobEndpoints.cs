@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using ClusterActors.Protocol;
+using ClusterActors.Protocol.Messages;
 using ClusterActors.Protocol.Rooms;
 using ClusterActors.Rooms.Operations;
 using Microsoft.AspNetCore.Http;
@@ -55,8 +56,7 @@ internal sealed class JobEndpoints(RoomRequests requests)
     private void MapScheduleOrder(IEndpointRouteBuilder routes, JobsOrder order, string summary) => routes.MapCommand<ScheduleBody, RoomSchedule>(
         $"/api/v1/schedules/{WireNames.Of(order)}",
         new($"{WireNames.Of(order)}Schedule", summary),
-        (context, body) => AskAsync(
-            context, new JobsRequest { Order = order, Schedule = body.Name.Required(), By = ApiEndpoints.By(context) }, view => view.Schedules![0]));
+        (context, body) => AskAsync(context, body.ToRequest(order, ApiEndpoints.By(context)), view => view.Schedules![0]));
 
     /// <returns>The response; <see langword="null"/> after it has written an error.</returns>
     private async Task<T?> AskAsync<T>(HttpContext context, JobsRequest request, Func<JobsView, T> respond)
@@ -93,4 +93,9 @@ internal sealed record JobsBody(
 
 internal sealed record ChangedJobsJson([Description("How many jobs, one-way calls and alarms were changed.")] int Count);
 
-internal sealed record ScheduleBody([Required, Description("The name of the schedule.")] Input<string> Name);
+internal sealed record ScheduleBody(
+    [Required, Description("The name of the schedule.")] Input<string> Name,
+    [Description("For run: an id of your choice. A repeat with it starts no second run."), MaxLength(Message.MaxSeqLength)] Input<string> Seq)
+{
+    public JobsRequest ToRequest(JobsOrder order, string by) => new() { Order = order, Schedule = Name.Required(), Once = Seq.Optional(), By = by };
+}

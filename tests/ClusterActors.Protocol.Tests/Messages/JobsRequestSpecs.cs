@@ -11,6 +11,7 @@ public class JobsRequestSpecs
     [InlineData("action=81&order=cancel&type=invoice&id=a%26b%3D老&key=print&by=bo")]
     [InlineData("action=81&order=drop&type=invoice&id=7")] // all of the room
     [InlineData("action=81&order=pause&schedule=Billing")]
+    [InlineData("action=81&order=run&schedule=Billing&once=first")]
     public void A_request_is_written_as_it_was_read(string text)
     {
         Assert.True(MessageReader.TryRead(Bytes.Of(text), out var message, out _));

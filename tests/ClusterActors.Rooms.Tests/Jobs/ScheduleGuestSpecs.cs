@@ -109,7 +109,7 @@ public sealed class ScheduleGuestSpecs : IAsyncLifetime
         {
             _clock.Advance(TimeSpan.FromMinutes(5));
             await UntilAsync(status => status.HasFailed);
-            await Host.Runtime.Schedules.RunNowAsync(Name, default);
+            await Host.Runtime.Schedules.RunNowAsync(Name, key: null);
 
             await UntilAsync(status => status.LastSuccess is not null);
         }

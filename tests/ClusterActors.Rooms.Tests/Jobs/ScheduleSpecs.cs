@@ -114,7 +114,7 @@ public class ScheduleSpecs
         await AdvanceAsync(rooms, TimeSpan.FromDays(6), runs: 0);
         Assert.Equal(["schedule"], rooms.Failures);
         Assert.Equal(SchedulePhase.Unregistered, (await StatusAsync(rooms)).Phase);
-        Assert.Equal("unregistered", (await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Schedules.RunNowAsync(Key.Id, default))).Code);
+        Assert.Equal("unregistered", (await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Schedules.RunNowAsync(Key.Id, key: null))).Code);
 
         _clock.Advance(TimeSpan.FromDays(2));
         await rooms.Runtime.Caller.WakeAsync(Key, 0);
@@ -166,7 +166,7 @@ public class ScheduleSpecs
 
         Assert.Equal(SchedulePhase.Paused, (await schedules.PauseAsync(Key.Id, default)).Phase);
         await AdvanceAsync(rooms, TimeSpan.FromHours(2.5), runs: 0);
-        await schedules.RunNowAsync(Key.Id, default);
+        await schedules.RunNowAsync(Key.Id, key: null);
         await AdvanceAsync(rooms, TimeSpan.Zero, runs: 1);
         Assert.True(await StatusAsync(rooms) is { Phase: SchedulePhase.Paused, Next: null } paused && paused.LastSuccess == _clock.GetUtcNow());
         await schedules.ResumeAsync(Key.Id, default);
@@ -196,11 +196,11 @@ public class ScheduleSpecs
         _runs.OnRun = cancel => Task.Delay(Timeout.Infinite, cancel);
         await using var rooms = await StartAsync("0 * * * *");
         var schedules = rooms.Runtime.Schedules;
-        await schedules.RunNowAsync(Key.Id, default);
+        await schedules.RunNowAsync(Key.Id, key: null);
 
-        Assert.Equal("running", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync(Key.Id, default))).Code);
+        Assert.Equal("running", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync(Key.Id, key: null))).Code);
         Assert.Equal("no-schedule", (await Assert.ThrowsAsync<RoomException>(() => schedules.PauseAsync("other", default))).Code);
-        Assert.Equal("no-schedule", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync("", default))).Code);
+        Assert.Equal("no-schedule", (await Assert.ThrowsAsync<RoomException>(() => schedules.RunNowAsync("", key: null))).Code);
         Assert.Single(await schedules.ListAsync(default));
     }
 

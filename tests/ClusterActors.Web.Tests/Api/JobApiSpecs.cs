@@ -105,6 +105,22 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_run_that_is_ordered_again_with_its_seq_does_not_start_again()
+    {
+        var order = new { name = "Billing", seq = "first" };
+        _invoicing.Mend();
+        await GetAsync("schedules", reply => reply["schedules"]![0]!["next"] is not null);
+        var first = await PostAsync("schedules/run", order);
+        await GetAsync("schedules", reply => reply["schedules"]![0]!["lastSuccess"] is not null);
+        _invoicing.BillingHangs = true;
+
+        Assert.Equal(first.ToJsonString(), (await PostAsync("schedules/run", order)).ToJsonString());
+
+        // It would be refused during a run.
+        await PostAsync("schedules/run", order with { seq = "second" });
+    }
+
+    [Fact]
     public async Task A_schedule_goes_on_after_its_hung_run_is_cancelled()
     {
         var billing = new { name = "Billing" };

@@ -8,14 +8,17 @@ const refusals = [400, 409];
 
 export const serverPath = (node, rest) => `servers/${encodeURIComponent(node)}/${rest}`;
 
-/** Returns a function that posts a command. Until the outcome of the last command is known, the same command keeps its seq. */
-export function commandSender(post) {
+/**
+ * Returns a function that posts a command to a path. Until the outcome of the last command is known, the same command keeps its seq.
+ * Its member "repeats" takes the same arguments, and tells whether that is so.
+ */
+export function withSeq(post) {
   let open;
-  return async (node, command, route = "commands") => {
-    const text = JSON.stringify([node, command, route]);
-    if (open?.text !== text) open = { text, seq: newSeq() };
+  const repeats = (path, command) => open?.text === JSON.stringify([path, command]);
+  const send = async (path, command) => {
+    if (!repeats(path, command)) open = { text: JSON.stringify([path, command]), seq: newSeq() };
     try {
-      const reply = await post(serverPath(node, route), { ...command, seq: open.seq });
+      const reply = await post(path, { ...command, seq: open.seq });
       open = undefined;
       return reply;
     } catch (error) {
@@ -23,4 +26,11 @@ export function commandSender(post) {
       throw error.status === 0 || error.status >= 500 ? new Error(`${error.message.replace(/\.$/, "")}. Press again to get the outcome. The command does not run twice.`) : error;
     }
   };
+  return Object.assign(send, { repeats });
+}
+
+/** Returns a function that posts a command to a server. */
+export function commandSender(post) {
+  const send = withSeq(post);
+  return (node, command, route = "commands") => send(serverPath(node, route), command);
 }

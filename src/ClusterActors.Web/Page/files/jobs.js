@@ -1,6 +1,7 @@
 // The jobs panel: the schedules, and for operators the jobs page by page, with the orders that apply to each.
 import { html, useState } from "./lib/preact.js";
 import { post } from "./api.js";
+import { withSeq } from "./commands.js";
 import { useFailure } from "./failure.js";
 import { number } from "./fleet.js";
 import { ordersFor, setAsideCount, showsWork, since, stateText, timeText, until } from "./jobfigures.js";
@@ -16,7 +17,9 @@ const levels = { "failing": "level-1", "set-aside": "level-2" };
 const questions = {
   cancel: job => `Stop the job ${job.name} of ${job.type}/${job.id}, and set it aside?`,
   drop: job => `Drop the ${job.kind} ${job.name} of ${job.type}/${job.id} for good?`,
-  run: schedule => `Run the schedule ${schedule.name} now?`,
+  run: (schedule, isRepeat) => isRepeat
+    ? `The last order to run ${schedule.name} had no reply. Send it again? If it has started a run, this starts no second one.`
+    : `Run the schedule ${schedule.name} now?`,
 };
 
 /** @param rooms The result of useRooms, which has what viewers may see. */
@@ -35,12 +38,14 @@ function Controls({ rooms, onRoom }) {
   const [{ state, pages }, setPlace] = useState({ state: "", pages: [""] });
   const [isBusy, setIsBusy] = useState(false);
   const [failure, attempt] = useFailure();
+  const [postOnce] = useState(() => withSeq(post));
   const list = usePoll(`jobs?${new URLSearchParams({ state, after: pages.at(-1) })}`, { intervalOf: () => pollMs });
   const schedules = usePoll(rooms.view.schedules.length > 0 && "schedules", { intervalOf: () => pollMs });
   const send = async (path, order, subject, body) => {
-    if (questions[order] && !confirm(questions[order](subject))) return;
+    const route = `${path}/${order}`;
+    if (questions[order] && !confirm(questions[order](subject, postOnce.repeats(route, body)))) return;
     setIsBusy(true);
-    await attempt(post(`${path}/${order}`, body));
+    await attempt((order === "run" ? postOnce : post)(route, body));
     setIsBusy(false);
     [list, schedules, rooms].forEach(poll => poll.reload());
   };
