@@ -46,7 +46,7 @@ function showGame(view) {
   $("start").hidden = round > 0;
   $("game").hidden = false;
   $("remark").textContent = wasInterrupted ? "The game was interrupted, so this question has its full time again."
-    : round > 1 && !(lastAnswer?.round >= round - 1) ? `Question ${round - 1} closed without your answer.` : "";
+    : round > 1 && scores.has(me) && !(lastAnswer?.round >= round - 1) ? `Question ${round - 1} closed without your answer.` : "";
   if (round !== previous?.round) {
     notify();
     $("choices").replaceChildren(...(question?.choices ?? []).map(choice => element("button", { value: choice, onclick: () => guess(round, choice) },
