@@ -29,6 +29,7 @@ internal sealed class HubFilters(IServiceProvider services) : IConfigureOptions<
         services.Insert(0, ServiceDescriptor.Singleton<IConfigureOptions<HubOptions>, HubFilters>());
         services.AddScoped<RewordedFailure>().AddSingleton(typeof(IPostConfigureOptions<>), typeof(Innermost<>));
         OwnInvocations.AddTo(services);
+        GuardedHandlers.AddTo(services);
     }
 
     public void Configure(HubOptions options)

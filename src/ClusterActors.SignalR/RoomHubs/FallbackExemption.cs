@@ -11,10 +11,14 @@ namespace ClusterActors.SignalR.RoomHubs;
 /// </remarks>
 internal sealed class FallbackExemption : IAuthorizationHandler
 {
+    /// <summary>Returns the invocation if this is SignalR's own check of such a method.</summary>
+    /// <remarks>SignalR gives a hub its context after that. A later check is one of the application's filters, and must hold.</remarks>
+    public static HubInvocationContext? InvocationOf(AuthorizationHandlerContext context) =>
+        context.Resource is HubInvocationContext { Hub.Context: null } call && call.HubMethod.DeclaringType == typeof(RoomHub) ? call : null;
+
     public Task HandleAsync(AuthorizationHandlerContext context)
     {
-        // SignalR gives a hub its context after its own check. A later check is one of the application's filters, and must hold.
-        if (context.Resource is HubInvocationContext { Hub.Context: null } call && call.HubMethod.DeclaringType == typeof(RoomHub))
+        if (InvocationOf(context) is not null)
         {
             foreach (var requirement in context.Requirements)
                 context.Succeed(requirement);

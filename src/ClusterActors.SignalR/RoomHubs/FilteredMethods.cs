@@ -50,6 +50,8 @@ internal sealed class FilteredMethods : IHubFilter
         if (invocationContext.HubMethod.DeclaringType != typeof(RoomHub))
             return next(invocationContext);
         var (hub, arguments) = ((RoomHub)invocationContext.Hub, invocationContext.HubMethodArguments);
+        if (hub.AuthorizationFailure is { } failure)
+            return ValueTask.FromException<object?>(new InvalidOperationException($"An authorization handler has failed: {failure.Message}", failure));
         switch (invocationContext.HubMethodName)
         {
             case nameof(RoomHub.ReadOlderEntriesOfRoomAsync):

@@ -44,6 +44,9 @@ public partial class RoomHub : Hub
     /// <summary>The place that was reserved for the invocation when it arrived.</summary>
     internal OwnInvocations.Place? Place { get; set; }
 
+    /// <summary>What an authorization handler has thrown for this invocation, which must then not run.</summary>
+    internal Exception? AuthorizationFailure { get; set; }
+
     internal PageConnection Page => Context.Features.GetRequiredFeature<PageConnection>();
 
     private RoomOffers Offers => Context.Features.Get<RoomOffers>()!;

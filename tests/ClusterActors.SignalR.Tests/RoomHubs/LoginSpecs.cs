@@ -29,6 +29,18 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
         }
     }
 
+    /// <summary>Reads the room's id, which the hello does not have.</summary>
+    private sealed class GuardsRooms : IAuthorizationHandler
+    {
+        public Task HandleAsync(AuthorizationHandlerContext context)
+        {
+            var id = (context.Resource as HubInvocationContext)?.HubMethodArguments[1];
+            if (id is "closed")
+                context.Fail();
+            return id is "broken" ? throw new IOException("No database.") : Task.CompletedTask;
+        }
+    }
+
     private sealed class BossFilter : IHubFilter
     {
         public async ValueTask<object?> InvokeMethodAsync(HubInvocationContext call, Func<HubInvocationContext, ValueTask<object?>> next)
@@ -78,6 +90,29 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
         await using var ann = await site.ConnectAsync("ann");
 
         Assert.Equal("ann", (await CallAsync(ann, "note", "a", "Write", Hello)).GetString());
+    }
+
+    [Fact]
+    public async Task An_authorization_handler_that_throws_fails_only_its_call_and_does_not_see_the_hello()
+    {
+        await using var site = new RoomHubSite(
+            builder =>
+            {
+                Office.AddServices(builder);
+                builder.Services.AddSingleton<IAuthorizationHandler, GuardsRooms>();
+            },
+            MapForGuests);
+        await site.InitializeAsync();
+        await using var ann = await site.ConnectAsync("ann");
+        await ann.InvokeAsync("ClusterActors.Hello").WaitAsync(Eventually.Limit);
+
+        Assert.Equal("failed", (await WriteAsync("broken")).GetProperty("kind").GetString());
+        Assert.Contains("unauthorized", (await Assert.ThrowsAsync<HubException>(() => WriteAsync("closed"))).Message, StringComparison.Ordinal);
+        Assert.Equal("ann", (await WriteAsync("open")).GetProperty("value").GetString());
+        Assert.Single(site.Errors, line => line.Contains("No database.", StringComparison.Ordinal));
+
+        Task<JsonElement> WriteAsync(string id) =>
+            ann.InvokeAsync<JsonElement>("ClusterActors.Call", "note", id, "Write", JsonElement.Parse(Hello), "key").WaitAsync(Eventually.Limit);
     }
 
     [Fact]
