@@ -107,6 +107,8 @@ public sealed class ApplicationSerializerSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Options_that_know_only_the_types_of_the_application_carry_those_of_the_product(bool messagePack)
     {
         await using var app = await StartAsync(hubs => hubs

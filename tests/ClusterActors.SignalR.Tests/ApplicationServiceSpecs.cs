@@ -66,6 +66,8 @@ public sealed class ApplicationServiceSpecs
     [InlineData("wrapped services", false)]
     [InlineData("derived services and fixed contracts", true)]
     [InlineData("derived services and fixed contracts", false)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Commands_and_watches_work_behind_the_parts_of_an_application(string parts, bool areBeforeOurs)
     {
         await using var app = await StartAsync(Hosting.Kestrel, areBeforeOurs, ApplicationParts.ByName[parts]);

@@ -17,6 +17,8 @@ public class CommandHistorySpecs
 
     // They run together, because most of their time is the delay before a repeat.
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Each_history_has_its_outcome()
     {
         var table = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "command-histories.json"));

@@ -96,6 +96,8 @@ public sealed class HiddenMemberSpecs
     [InlineData("MessagePack")]
     [InlineData("Newtonsoft.Json")]
     [InlineData("AddJsonProtocol")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_hidden_member_is_in_no_view_patch_entry_or_published_value(string serializer)
     {
         await using var app = await StartAsync(serializer);

@@ -115,6 +115,8 @@ public sealed class HostingSpecs : IDisposable
     [Theory]
     [InlineData("127.0.0.1", "https 192.0.2.1")]
     [InlineData("10.0.0.7", "http 127.0.0.1")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_hub_request_is_fully_populated_and_uses_forwarded_headers_only_from_a_trusted_proxy(string trusted, string expected)
     {
         using var host = _hosts.Build(HubFleet.MapHubs, null, $"security:trustedProxies:0={trusted} x-forwarded-for");

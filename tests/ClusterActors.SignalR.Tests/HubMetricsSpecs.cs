@@ -49,6 +49,8 @@ public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Calls_are_counted_by_their_result_and_a_refusal_is_no_error(bool isOnKestrel)
     {
         await using var client = await HubClient.ConnectAsync(await StartAsync(isOnKestrel));

@@ -45,6 +45,8 @@ public sealed class LiveScriptSpecs : IAsyncLifetime, IDisposable
     [InlineData("room-histories.specs.js", "Calls to one room are in flight together")]
     [InlineData("room-query.specs.js", "Equal inputs give one query")]
     [InlineData("room-state.specs.js", "In each order")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_scripts_pass_their_specs_in_Node(string specs, string oneOfThem)
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");

@@ -61,6 +61,8 @@ public class PushSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_backend_pushes_through_a_manager_to_a_connection_of_Kestrel_and_disconnects_it()
     {
         using var files = new TemporaryFiles();

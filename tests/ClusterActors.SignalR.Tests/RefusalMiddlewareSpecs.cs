@@ -148,6 +148,8 @@ public sealed class RefusalMiddlewareSpecs
     [Theory]
     [InlineData("nothing")]
     [InlineData("a catch-all")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_refusal_breaks_only_a_response_that_is_incomplete(string errors)
     {
         await using var app = await WalletSite.StartAsync(Hosting.Kestrel, pipeline => pipeline.MapGet("/late/{body}", RefuseLateAsync));

@@ -47,6 +47,8 @@ public sealed class StartAndStopSpecs : IDisposable
     [InlineData("keys")]
     [InlineData("room")]
     [InlineData("list")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_first_use_before_the_application_runs_starts_the_node(string first)
     {
         var builder = WebFleet.CreateBuilder($"dataDirectory={Folder}", "fleetStore:timeout=2m");

@@ -107,6 +107,8 @@ public sealed class DataOrderSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Pipelined_requests_in_arbitrary_fragments_get_the_same_replies_as_sequential_ones()
     {
         using var end = new CancellationTokenSource();

@@ -47,6 +47,8 @@ public sealed class ExchangeLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Requests_share_one_link_that_closes_when_idle()
     {
         var (one, other) = (AskAsync("a"), AskAsync("b"));

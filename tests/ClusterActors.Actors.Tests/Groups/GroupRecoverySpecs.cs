@@ -46,6 +46,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_gap_closes_the_connection_that_has_missed_a_message_to_its_id()
     {
         await using var fleet = await RelayedFleet.StartAsync(NoResending);
@@ -71,6 +73,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_gap_closes_only_the_affected_members_and_the_replay_fills_it()
     {
         await using var fleet = await RelayedFleet.StartAsync(NoResending);
@@ -106,6 +110,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_lost_broadcast_closes_only_the_clients_that_it_was_for()
     {
         await using var fleet = await RelayedFleet.StartAsync(NoResending);
@@ -127,6 +133,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task With_closeOnGap_off_only_the_handler_learns_of_a_gap()
     {
         await using var fleet = await RelayedFleet.StartAsync($"{NoResending}, worker.groups.closeOnGap = off");
@@ -212,6 +220,8 @@ public sealed class GroupRecoverySpecs
     [RelayTheory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_late_member_is_closed_before_a_later_message_and_only_if_it_has_missed_one(bool isForHistory)
     {
         await using var fleet = await RelayedFleet.StartAsync();

@@ -133,6 +133,8 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_leaving_manager_notifies_its_workers_and_they_keep_serving()
     {
         var port = FreePort.Next();

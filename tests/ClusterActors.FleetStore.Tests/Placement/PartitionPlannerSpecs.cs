@@ -9,6 +9,8 @@ public class PartitionPlannerSpecs
     private const int Seeds = 40;
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void After_every_kill_stop_and_new_worker_the_partitions_are_replicated_and_even()
     {
         for (var seed = 0; seed < Seeds; seed++)
@@ -38,6 +40,8 @@ public class PartitionPlannerSpecs
     [Theory]
     [InlineData(16, 20)]
     [InlineData(64, 20)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_store_that_began_on_one_worker_spreads_evenly_over_many(int partitions, int workers)
     {
         var fleet = new PlannedFleet(seed: 1, partitions, copies: 1, workers: 1);

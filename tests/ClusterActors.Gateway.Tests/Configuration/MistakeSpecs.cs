@@ -206,6 +206,8 @@ public class MistakeSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public void The_first_fifty_errors_are_listed_and_the_rest_are_counted()
         {
             var errors = Loading.Errors(() => Loading.Text($"clusterActors {{\n{string.Concat(Enumerable.Range(0, 60_000).Select(key => $"k{key} = 1\n"))}}}"));

@@ -15,6 +15,8 @@ public class CommandProperties
     private static readonly ServerCommand AddOne = new ServerCommand.AddThreads(1);
 
     [Property(MaxTest = 300)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Every_order_is_answered_once_and_in_time_with_at_most_one_in_flight_per_link(PositiveInt seed)
     {
         ArgumentNullException.ThrowIfNull(seed);

@@ -35,6 +35,8 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     [Theory]
     [InlineData(20)]
     [InlineData(60)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_voters_adopt_a_new_lease_when_the_last_one_has_restarted_with_it(int seconds)
     {
         var (nodes, before) = (await ManagersAsync(), _fleet.Lease);

@@ -185,6 +185,8 @@ public class LeadershipMessageReaderSpecs
     }
 
     [Property(MaxTest = 5000)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_mutated_message_either_round_trips_or_is_refused_with_a_reason(int seed)
     {
         var random = new Random(seed);

@@ -25,6 +25,8 @@ public sealed class FallbackResolverActorSpecs : IAsyncLifetime
     public Task DisposeAsync() => Task.WhenAll(_systems.Select(system => system.Terminate()));
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_resolver_begins_anew_when_the_leader_returns_and_only_others_miss_a_member()
     {
         await StartAsync(members: 3, "akka.cluster { split-brain-resolver.stable-after = 1h, failure-detector.acceptable-heartbeat-pause = 1h }");
@@ -40,6 +42,8 @@ public sealed class FallbackResolverActorSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_resolver_acts_if_the_leader_grants_leases_but_downs_no_member()
     {
         await StartAsync(members: 2, "akka.cluster.split-brain-resolver.stable-after = 1s");

@@ -21,6 +21,8 @@ public class MemberSimulationSpecs(ITestOutputHelper output)
     public void No_member_is_downed_while_it_holds_a_lease_with_many_more_seeds() => RunWithFaults(Enumerable.Range(6, 200));
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void No_member_is_downed_while_it_holds_a_lease_if_the_nodes_have_different_leases() => Assert.All(Enumerable.Range(FirstMixedSeed, 8), seed =>
     {
         var members = new MemberSimulation(seed, nodes: 3, MaxDrift, mixesLeases: true);

@@ -13,6 +13,8 @@ public sealed class QuarantineSpecs() : ActorKit(MembershipKit.ConfigOf("leader"
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_that_was_removed_before_its_welcome_ends_its_actor_system(bool isHost)
     {
         var roles = ConfigurationFactory.ParseString($"akka.cluster.roles = [\"{(isHost ? MemberRoles.Host : MemberRoles.Activity)}\"]");

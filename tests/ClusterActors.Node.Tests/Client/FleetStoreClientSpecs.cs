@@ -40,6 +40,8 @@ public class FleetStoreClientSpecs
     [Theory]
     [InlineData("data", "set worker.handler = store")]
     [InlineData("store", "set worker.handler = data")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_handler_of_the_other_store_refuses_a_client_and_names_the_setting(string handler, string advice)
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, $"worker.handler={handler}");

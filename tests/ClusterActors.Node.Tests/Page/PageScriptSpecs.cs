@@ -7,6 +7,8 @@ public sealed class PageScriptSpecs
     private static string Files { get; } = Path.Combine(Repository.Root, "src/ClusterActors.Web/Page/files");
 
     [SkippableFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_JavaScript_tests_of_the_dashboard_pass()
     {
         Skip.IfNot(Tools.Has("node"), "needs Node.js");

@@ -314,6 +314,8 @@ public sealed class PrimaryActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_full_disk_accepts_removals_and_expiry_until_half_of_the_reserve_is_used()
     {
         var (store, actor) = await OpenAsync();
@@ -345,6 +347,8 @@ public sealed class PrimaryActorSpecs : ActorKit
     [InlineData(750, true, true)]
     [InlineData(749, false, true)]
     [InlineData(499, false, false)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_full_disk_accepts_the_puts_that_may_use_its_reserve(long free, bool acceptsHalf, bool acceptsFull)
     {
         var (store, actor) = await OpenAsync();
@@ -376,6 +380,8 @@ public sealed class PrimaryActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Segments_that_the_entries_do_not_need_any_more_are_dropped()
     {
         var (store, actor) = await OpenAsync();

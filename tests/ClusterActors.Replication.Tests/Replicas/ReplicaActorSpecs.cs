@@ -148,6 +148,8 @@ public sealed class ReplicaActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task With_a_silent_primary_an_in_sync_replica_requests_failover_and_a_replaced_one_is_released()
     {
         var copy = Start(isWatched: true);

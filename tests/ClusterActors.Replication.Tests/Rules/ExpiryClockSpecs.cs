@@ -42,6 +42,8 @@ public class ExpiryClockSpecs
     }
 
     [Property(MaxTest = 300)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Entries_written_by_this_primary_expire_on_time_regardless_of_wall_clock_jumps(int seed)
     {
         var random = new Random(seed);

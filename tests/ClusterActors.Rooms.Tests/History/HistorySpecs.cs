@@ -67,6 +67,8 @@ public class HistorySpecs
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_follower_gets_each_entry_once_through_failed_writes_and_restarts(int seed)
     {
         await using var rooms = new RoomHarness();

@@ -150,6 +150,8 @@ public class KeySpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Many_keys_survive_failing_writes_and_leave_a_small_record_and_few_segments()
     {
         await using var rooms = new RoomHarness();

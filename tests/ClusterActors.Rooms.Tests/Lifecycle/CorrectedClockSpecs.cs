@@ -82,6 +82,8 @@ public class CorrectedClockSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_scanner_with_a_right_clock_finds_what_another_clock_has_put_into_the_future()
     {
         var time = new SkippingUptime();

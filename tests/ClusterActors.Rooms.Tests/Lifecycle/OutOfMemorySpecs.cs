@@ -89,6 +89,8 @@ public sealed class OutOfMemorySpecs
     [InlineData("read call")]
     [InlineData("write state")]
     [InlineData("write reply")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_lack_of_memory_in_the_serializer_saves_nothing(string failing)
     {
         await using var rooms = Start();

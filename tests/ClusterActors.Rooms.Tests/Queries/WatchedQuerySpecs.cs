@@ -32,6 +32,8 @@ public sealed class WatchedQuerySpecs : IAsyncLifetime
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Each_watched_result_equals_a_fresh_run_after_random_calls_refusals_and_crashes(int seed)
     {
         var random = new Random(seed);

@@ -37,6 +37,8 @@ public class SubscribedRoomSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_idle_room_stops_only_after_its_subscriber_has_left()
     {
         RoomRuntime? rooms = null;

@@ -25,6 +25,8 @@ public class SubscriberSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_client_that_a_room_has_removed_can_subscribe_again()
     {
         RoomRuntime? rooms = null;

@@ -82,6 +82,8 @@ public class TableLogSpecs
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task After_any_order_of_steps_a_log_has_the_last_change_of_each_row_and_a_purge_leaves_nothing_else(int seed)
     {
         var random = new Random(seed);
@@ -127,6 +129,8 @@ public class TableLogSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_edit_among_many_rows_writes_little_more_than_one_among_few()
     {
         Assert.InRange(await BytesPerEditAsync(rows: 10_000) / await BytesPerEditAsync(rows: 100), 0.8, 1.4);

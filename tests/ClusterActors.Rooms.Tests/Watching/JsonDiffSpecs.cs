@@ -54,6 +54,8 @@ public class JsonDiffSpecs
     [InlineData(false, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Any_patch_turns_the_earlier_value_into_the_later_one(bool isIndented, bool isRelaxed)
     {
         var options = new JsonSerializerOptions(JsonSerializerOptions.Default)
@@ -74,6 +76,8 @@ public class JsonDiffSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void The_cache_of_a_pass_changes_no_patch()
     {
         var random = new Random(90);

@@ -62,6 +62,8 @@ public sealed partial class EndpointContractSpecs
     [InlineData(Hosting.WithoutHubs, "nothing", false)]
     [InlineData(Hosting.WithoutHubs, "an IExceptionHandler", false)]
     [InlineData(Hosting.WithoutHubs, "the developer page", true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Endpoints_behave_as_on_plain_ASP_NET_Core(Hosting hosting, string handler, bool areBeforeOurs)
     {
         var plain = await RunAsync(Hosting.Plain, handler, areBeforeOurs);

@@ -94,6 +94,8 @@ public sealed class RecordedBehaviorSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_client_of_a_handler_gets_the_recorded_messages()
     {
         await using var worker = await TestWorker.StartAsync<WalletHandler>(services => services.AddRoom<WalletRoom>());

@@ -81,6 +81,8 @@ public sealed class CallTruthSpecs(CallTruthSpecs.Market market) : IClassFixture
     [InlineData("fill", "too-large", false, 1)]
     [InlineData("charge and fill", "too-large", true, 1)]
     [InlineData("charge with a receipt", "outcome-unknown", true, 2)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_call_that_can_never_succeed_ends_at_once_with_what_is_known(string how, string code, bool mayHaveHappened, int runs)
     {
         await using var ann = await OpenAsync();

@@ -72,6 +72,8 @@ public sealed class StreamMemorySpecs
     [InlineData("Follow", 0)]
     [InlineData("Older", 9, 1)]
     [InlineData("Presence")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_stream_waits_until_the_guard_has_memory_for_it(string method, params object[] arguments)
     {
         await using var site = new RoomHubSite(

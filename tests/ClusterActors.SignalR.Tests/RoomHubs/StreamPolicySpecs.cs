@@ -18,6 +18,8 @@ public sealed class StreamPolicySpecs
     [Theory]
     [InlineData("Watch")]
     [InlineData("Follow", 0)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_removed_user_gets_no_later_item(string method, params object[] arguments)
     {
         await using var site = await StartAsync(offer => Office.Notes(offer).View(policy: "member").History<string>(policy: "member"));

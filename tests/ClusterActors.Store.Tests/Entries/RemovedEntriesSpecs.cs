@@ -50,6 +50,8 @@ public sealed class RemovedEntriesSpecs : IDisposable
     [InlineData("expired", true)]
     [InlineData("snapshot", false)]
     [InlineData("hash", true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Removed_entries_inside_a_range_stop_costing_time_when_it_is_searched_repeatedly(string search, bool isOnDisk)
     {
         if (isOnDisk)

@@ -21,6 +21,8 @@ public class CrashSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void After_any_crash_the_log_contains_all_synced_records_and_a_prefix_of_the_rest() => Run(0, Seeds);
 
     [Fact]

@@ -81,6 +81,8 @@ public class TornTailSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_corrupt_byte_at_any_position_never_silently_loses_a_durable_record()
     {
         var end = Append(records: 2, valueBytes: 60);

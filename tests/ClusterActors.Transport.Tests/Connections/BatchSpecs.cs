@@ -53,6 +53,8 @@ public abstract class BatchSpecs(TestEngine engine) : TlsContract(engine)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task TLS_connections_in_one_batch_each_receive_their_own_echo()
     {
         var streams = new List<SslStream>();

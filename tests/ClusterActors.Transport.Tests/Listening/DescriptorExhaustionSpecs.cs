@@ -11,6 +11,8 @@ public sealed class DescriptorExhaustionSpecs
     [Theory]
     [InlineData(PollEngine.Epoll)]
     [InlineData(PollEngine.Sockets)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     internal async Task Accepting_pauses_with_a_reason_and_resumes_when_descriptors_are_free(PollEngine engine)
     {
         await using var process = ListenerProcess.Start([], engine, port: 0, descriptors: Allowed);

@@ -94,6 +94,8 @@ public abstract class ResizeSpecs(TestEngine engine) : TransportContract(engine)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Bytes_in_flight_during_resizes_are_not_lost_duplicated_or_reordered()
     {
         var port = Host.Listen(connection => Props.Create(() => new NumberedConnection(connection, Journal)));

@@ -19,6 +19,8 @@ public sealed class ApiSpecs(ApiSpecs.SharedNode shared) : IClassFixture<ApiSpec
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task API_commands_are_executed_audited_and_return_their_console_command_line()
     {
         await using var node = await WebNode.StartAsync("worker.threads=2");

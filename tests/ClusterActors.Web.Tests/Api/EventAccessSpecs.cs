@@ -14,6 +14,8 @@ public sealed class EventAccessSpecs
     private const string Viewer = "secret-of-the-viewers";
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Anonymous_viewers_see_the_servers_but_no_events()
     {
         await using var node = await WebNode.StartAsync(

@@ -121,6 +121,8 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_schedule_goes_on_after_its_hung_run_is_cancelled()
     {
         var billing = new { name = "Billing" };

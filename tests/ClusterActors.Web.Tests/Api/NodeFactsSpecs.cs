@@ -11,6 +11,8 @@ public sealed class NodeFactsSpecs
     [Theory]
     [InlineData("store.stallTimeout=off")]
     [InlineData("clustersSwitch=0")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_worker_that_has_only_local_stores_shows_its_free_disk(string setting)
     {
         await using var node = await WebNode.StartAsync("worker.handler=data", setting);

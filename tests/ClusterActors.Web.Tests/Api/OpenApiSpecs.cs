@@ -18,6 +18,8 @@ public sealed class OpenApiSpecs
     private const string Commands = "/api/v1/servers/{node}/commands";
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Real_requests_and_responses_match_their_schemas()
     {
         const string Secret = "secret-of-the-servers";

@@ -54,6 +54,8 @@ public sealed class CacheSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Reads_and_refreshes_extend_a_sliding_entry_up_to_its_absolute_expiry()
     {
         await Cache.SetAsync("used", [1], new() { SlidingExpiration = Minute, AbsoluteExpirationRelativeToNow = 3 * Minute });

@@ -38,6 +38,8 @@ public sealed class DashboardSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_drain_is_audited_with_the_users_name_and_fails_the_health_check()
     {
         await using var app = await StartAsync(WebApp.Fleet(1)[0]);

@@ -14,6 +14,8 @@ public sealed class LiveRoomSpecs
     public sealed record Note(string Text) : IRoomCall;
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_view_streams_as_server_sent_events_and_the_dashboard_has_watchers_history_jobs_and_schedules()
     {
         await using var app = new WebApp(

@@ -13,6 +13,8 @@ public sealed class HealthWatchSpecs
     private volatile string? _problem = "memory is short";
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Only_a_problem_that_lasts_for_the_tolerance_counts()
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0");
@@ -48,6 +50,8 @@ public sealed class HealthWatchSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_status_and_the_log_name_the_part_and_both_probes_pass()
     {
         await using var node = await WebNode.StartAsync();

@@ -13,6 +13,8 @@ public sealed class GuardSpecs
     private static IEnumerable<string> WithSecret(TemporaryFiles files) => [$"security.secretFile=\"{files.Write("secret", Secret + "\n")}\""];
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Without_secrets_local_requests_are_allowed_and_cross_site_requests_are_refused()
     {
         await using var node = await WebNode.StartAsync();
@@ -43,6 +45,8 @@ public sealed class GuardSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_secret_authenticates_as_a_bearer_token_or_through_a_session_cookie()
     {
         using var browser = new SocketsHttpHandler();

@@ -70,6 +70,8 @@ public sealed class RequestSpecs
     [Theory]
     [InlineData("")]
     [InlineData("GET /livez HTTP/1.1\r\nHost: localhost\r\n\r\n")] // idle after one request
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Idle_connections_lock_out_neither_probes_nor_open_streams(string request)
     {
         await using var node = await WebNode.StartAsync("clustersSwitch=0");

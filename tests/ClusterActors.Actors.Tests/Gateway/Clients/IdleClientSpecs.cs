@@ -13,6 +13,8 @@ public sealed class IdleClientSpecs : IAsyncLifetime
     public async Task DisposeAsync() => await _node!.DisposeAsync();
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_silent_client_is_pinged_and_then_closed()
     {
         using var client = await FramePeer.UpgradeAsync(_node!.BusinessPort);

@@ -101,6 +101,8 @@ public sealed class ProxySpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_PROXY_header_is_read_before_the_TLS_handshake()
     {
         await using var node = await TestNode.StartAsync($"{Trusting}\n{Tls()}", new Mirror());

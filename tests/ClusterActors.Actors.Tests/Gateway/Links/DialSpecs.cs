@@ -173,6 +173,8 @@ public sealed class DialSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_report_interval_longer_than_the_link_timeout_does_not_close_the_link()
     {
         using var manager = new ManagerStub();

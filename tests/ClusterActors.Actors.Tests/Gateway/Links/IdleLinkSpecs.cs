@@ -29,6 +29,8 @@ public sealed class IdleLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_link_that_does_not_answer_the_ping_is_closed()
     {
         using var peer = await FramePeer.OpenAsync(_node!.ClusterPort);

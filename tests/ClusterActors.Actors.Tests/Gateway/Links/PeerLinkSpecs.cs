@@ -37,6 +37,8 @@ public sealed class PeerLinkSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_largest_message_arrives_unchanged()
     {
         var (owner, copy) = await _pair!.LinkAsync();

@@ -101,6 +101,8 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_manager_not_listed_in_compat_peers_is_always_dialed_with_TLS()
     {
         using var silent = new ManagerStub();

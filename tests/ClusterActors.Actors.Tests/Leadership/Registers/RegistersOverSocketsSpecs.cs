@@ -66,6 +66,8 @@ public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_leader_that_is_also_a_worker_serves_its_own_requests_and_lists_the_live_workers()
     {
         using var peer = await FramePeer.OpenAsync(_ports[await HolderAsync()]);

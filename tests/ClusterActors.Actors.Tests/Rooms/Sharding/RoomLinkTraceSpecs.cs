@@ -89,6 +89,8 @@ public sealed class RoomLinkTraceSpecs() : ActorKit(Alone, "fleet"), IBulkTransp
     void IRoomReplyTarget.OnReply(RoomReply reply) => Note($"tells the caller: {reply.Status} for {reply.Id.Sequence} {reply.Error}".TrimEnd());
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Scripts_of_events_make_it_send_what_is_recorded()
     {
         for (var seed = 0; seed < 12; seed++)

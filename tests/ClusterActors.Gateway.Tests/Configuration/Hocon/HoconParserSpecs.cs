@@ -127,6 +127,8 @@ public class HoconParserSpecs
         [InlineData("a0 = [x]", "a{0} = ${{a{1}}} ${{a{1}}}")] // lists
         [InlineData("a0 = [x]", "a{0} = [${{a{1}}}, ${{a{1}}}]")] // lists of lists
         [InlineData("a0 {{ x = 1 }}", "a{0} {{ x = ${{a{1}}}, y = ${{a{1}}} }}")] // sections
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public void Exponentially_growing_substitutions_are_refused_before_they_exhaust_memory(string first, string next)
         {
             var lines = Enumerable.Range(1, 40).Select(line => string.Format(CultureInfo.InvariantCulture, next, line, line - 1));
@@ -209,6 +211,8 @@ public class HoconParserSpecs
         [InlineData("a { b = ${a} }", 2)]
         [InlineData("a { b = ${a} }", 1000)]
         [InlineData("a { b { c = ${a} } }", 1000)]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task A_section_that_contains_itself_several_times_is_refused(string line, int count)
         {
             var parsing = Task.Run(() => Parse(string.Join('\n', Enumerable.Repeat(line, count))));

@@ -9,6 +9,8 @@ public static class LeaseElectionSpecs
     private static readonly TimeSpan Chaos = TimeSpan.FromMinutes(3);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public static void Faults_never_lead_to_two_leaders_and_afterwards_one_leader_claims_every_worker() => RunWithFaults(Enumerable.Range(0, 25));
 
     [Fact]
@@ -16,6 +18,8 @@ public static class LeaseElectionSpecs
     public static void Faults_never_lead_to_two_leaders_with_many_more_seeds() => RunWithFaults(Enumerable.Range(25, 300));
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public static void Faults_never_lead_to_two_leaders_while_the_nodes_have_different_leases() => RunWithFaults(Enumerable.Range(0, 6), mixesLeases: true);
 
     [Fact]
@@ -75,6 +79,8 @@ public static class LeaseElectionSpecs
     [InlineData(typeof(TrustsAnyServer))]
     [InlineData(typeof(CountsAcrossFailover))]
     [InlineData(typeof(CountsFromReply))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public static void A_weakened_rule_leads_to_two_leaders(Type weakened) => Assert.Contains(Enumerable.Range(0, 1000), seed =>
     {
         var fleet = new LeaseSimulation(seed, nodes: 3, (LeaseElection)Activator.CreateInstance(weakened)!);

@@ -159,6 +159,8 @@ public sealed class RegisterFleetSpecs : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_leader_without_complete_replicas_names_the_voter_that_it_waits_for_until_that_is_back_or_left_out(bool isLeftOut)
     {
         var nodes = Start(Three);

@@ -13,6 +13,8 @@ public class RegisterSimulationSpecs(ITestOutputHelper output)
     public static TheoryData<RegisterBend> Bends => [.. Enum.GetValues<RegisterBend>().Where(bend => bend != RegisterBend.None)];
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Registers_stay_consistent_and_become_available_again_under_random_faults()
     {
         var seeds = int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds;

@@ -28,6 +28,8 @@ public class SimulationSpecs(ITestOutputHelper output)
     public void At_most_one_leader_acts_and_service_recovers_under_random_faults_with_many_seeds() => Run(Seeds, SoakSeeds);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void At_most_one_leader_acts_and_service_recovers_while_voters_change() =>
         RunWithChanges(0, int.TryParse(Environment.GetEnvironmentVariable(SeedsVariable), CultureInfo.InvariantCulture, out var asked) ? asked : Seeds / 4);
 
@@ -66,6 +68,8 @@ public class SimulationSpecs(ITestOutputHelper output)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Only_a_new_fleet_elects_before_a_lease_has_passed()
     {
         var bend = Bend.None with { MeetsFirst = true };

@@ -104,6 +104,8 @@ public sealed class BusyConnectionSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(WaitingModes))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Close_ends_the_connection_without_waiting_for_the_call(Mode mode)
     {
         var script = Echo(mode);
@@ -121,6 +123,8 @@ public sealed class BusyConnectionSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_expired_admission_ends_the_connection_and_cancels_the_call()
     {
         var script = Echo(Mode.AsyncOnLoop, () => ClientAdmission.Accept("ann") with { Until = TimeProvider.System.GetUtcNow().AddSeconds(1) });

@@ -262,6 +262,8 @@ public sealed class ClientBatchSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Deferrals_completed_concurrently_wake_the_dispatcher_at_most_once()
     {
         for (var round = 0; round < 300; round++)

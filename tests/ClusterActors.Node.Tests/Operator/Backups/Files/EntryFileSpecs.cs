@@ -76,6 +76,8 @@ public sealed class EntryFileSpecs : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Every_byte_that_is_changed_or_missing_is_noticed(bool isFleet)
     {
         if (isFleet)
