@@ -87,13 +87,16 @@ internal sealed class JsonCarrier
     {
         try
         {
-            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written));
+            // A member that the JSON lacks can get a new id or time in each read. Such a hash would make a retry look like another call.
+            return Hash() is { } hash && hash == Hash() ? hash : null;
         }
         catch (Exception)
         {
             // A converter can throw anything, and may lack the key to decrypt here. A room that cannot read the call reports that.
             return null;
         }
+
+        UInt128? Hash() => ValueHash.Of(JsonSerializer.Deserialize(bytes, Written));
     }
 
     /// <summary>Reads a value.</summary>

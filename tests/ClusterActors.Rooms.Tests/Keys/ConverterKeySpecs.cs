@@ -47,6 +47,19 @@ public class ConverterKeySpecs
 
     private sealed record WithSet(ImmutableHashSet<Tag> Tags) : IRoomCall<int>;
 
+    private abstract record Traced
+    {
+        [JsonIgnore]
+        public Guid Trace { get; } = Guid.NewGuid();
+    }
+
+    private sealed record TracedSet(ImmutableHashSet<string> Tags) : Traced, IRoomCall<int>;
+
+    private sealed record TracedTotal(int Price, int Count) : Traced, IRoomCall<int>
+    {
+        public int Total => Price * Count;
+    }
+
     private sealed record Account(int Charges, Card? Last);
 
     private sealed record Steps(Dictionary<string, Func<Task>> ByName);
@@ -67,6 +80,10 @@ public class ConverterKeySpecs
         public int Handle(WithModifier call) => Add(new Card(call.Number));
 
         public int Handle(WithSet call) => Add(new Card($"{call.Tags.Count}"));
+
+        public int Handle(TracedSet call) => Add(new Card($"{call.Tags.Count}"));
+
+        public int Handle(TracedTotal call) => Add(new Card($"{call.Total}"));
 
         protected override Account Initial() => new(0, null);
 
@@ -147,6 +164,25 @@ public class ConverterKeySpecs
 
         var refusal = await Assert.ThrowsAsync<RoomException>(() => account.CallOnceAsync(new WithSet([new("a"), new("c")]), "k"));
         Assert.Equal("key-reused", refusal.Code);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_ignored_member_that_differs_in_each_run_does_not_fail_the_retry_of_an_inner_call(bool hasSet)
+    {
+        await using var rooms = Start("nonce");
+        var runs = 0;
+        var order = rooms.Script.Step(async (_, cancel) =>
+        {
+            var account = rooms.Runtime.Get<AccountRoom>("a");
+            var charges = hasSet ? await account.CallAsync(new TracedSet(["a"]), cancel) : await account.CallAsync(new TracedTotal(2, 3), cancel);
+            return ++runs == 1 ? throw new InvalidOperationException() : $"{charges}";
+        });
+
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
     }
 
     [Fact]
