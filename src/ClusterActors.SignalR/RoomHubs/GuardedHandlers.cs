@@ -35,6 +35,6 @@ internal sealed class GuardedHandlers(IEnumerable<IAuthorizationHandler> handler
     // The hello reaches no room. If a handler refused it, the page's calls would wait instead of being refused.
     public Task<IEnumerable<IAuthorizationHandler>> GetHandlersAsync(AuthorizationHandlerContext context) => Task.FromResult(
         FallbackExemption.InvocationOf(context) is not { } call ? handlers
-        : call.HubMethodName == nameof(RoomHub.GreetClientOfRooms) ? handlers.OfType<FallbackExemption>()
+        : call.HubMethodName == nameof(RoomHub.GreetClientOfRooms) ? [new FallbackExemption()]
         : handlers.Select(IAuthorizationHandler (handler) => new Guard(handler, (RoomHub)call.Hub)));
 }

@@ -6,10 +6,12 @@ using ClusterActors.Rooms;
 using ClusterActors.SignalR.Client;
 using ClusterActors.TestSupport;
 using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Infrastructure;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
 using static ClusterActors.SignalR.Tests.RoomHubs.RoomHubSite;
 
@@ -113,6 +115,22 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
 
         Task<JsonElement> WriteAsync(string id) =>
             ann.InvokeAsync<JsonElement>("ClusterActors.Call", "note", id, "Write", JsonElement.Parse(Hello), "key").WaitAsync(Eventually.Limit);
+    }
+
+    [Fact]
+    public async Task The_hello_passes_the_fallback_policy_if_the_application_has_replaced_all_handlers()
+    {
+        await using var site = new RoomHubSite(
+            builder =>
+            {
+                Office.AddServices(builder);
+                builder.Services.RemoveAll<IAuthorizationHandler>().AddTransient<IAuthorizationHandler, PassThroughAuthorizationHandler>();
+            },
+            MapForGuests);
+        await site.InitializeAsync();
+        await using var ann = await site.ConnectAsync("ann");
+
+        await ann.InvokeAsync("ClusterActors.Hello").WaitAsync(Eventually.Limit);
     }
 
     [Fact]
