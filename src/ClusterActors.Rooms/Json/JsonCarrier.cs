@@ -23,6 +23,7 @@ internal sealed class JsonCarrier
     private readonly Func<object?, long>? _maxBytes;
     private readonly Lazy<Func<object?, bool>>? _isExact;
     private bool? _mayVary;
+    private bool? _isWrittenByApplication;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
@@ -47,8 +48,10 @@ internal sealed class JsonCarrier
     public JsonTypeInfo Written { get; }
 
     /// <summary>Whether equal values may have different JSON, because the application's code writes some of it, or they have a set.</summary>
-    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract)
+    public bool MayVary => _mayVary ??= IsWrittenByApplication
         || TypeModel.ContractsIn(Contract).Any(part => part.Type.IsGenericType && HashedSets.Contains(part.Type.GetGenericTypeDefinition()));
+
+    private bool IsWrittenByApplication => _isWrittenByApplication ??= ValueHash.IsNeededFor(Contract);
 
     private JsonTypeInfo ForKeys => field ??= EnumNames.HasUnion(Contract) ? _json.ForKeys.GetTypeInfo(Contract.Type) : Contract;
 
@@ -87,6 +90,10 @@ internal sealed class JsonCarrier
     {
         try
         {
+            // If only the order of a set can vary, the hash must depend on nothing but the JSON. Fields can differ between processes and releases.
+            if (!IsWrittenByApplication)
+                return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written), Written.Options);
+
             // A member that the JSON lacks can get a new id or time in each read. Such a hash would make a retry look like another call.
             return Hash() is { } hash && hash == Hash() ? hash : null;
         }

@@ -18,7 +18,8 @@ namespace ClusterActors.Rooms.Json;
 /// All workers must agree on the hash, so it must never change. Like the fingerprint of a call, it ignores members that are null,
 /// and the order of members and of the items of sets and dictionaries.
 /// </remarks>
-internal sealed class ValueHash
+/// <param name="contracts">If there are any, they choose and name the members of objects.</param>
+internal sealed class ValueHash(JsonSerializerOptions? contracts)
 {
     // A value that exceeds these refers to more than data, for example to a service.
     private const int MaxDepth = 128;
@@ -39,11 +40,11 @@ internal sealed class ValueHash
         .Any(part => IsOwn(part.Converter.GetType()) || part.Properties.Any(property => property.Get is not null && IsComputed(property)));
 
     /// <returns><see langword="null"/> if the value hides some of its data, as behind a delegate or a pointer, or is too large.</returns>
-    public static UInt128? Of(object? value)
+    public static UInt128? Of(object? value, JsonSerializerOptions? contracts = null)
     {
         try
         {
-            return new ValueHash().HashOf(value, name: "");
+            return new ValueHash(contracts).HashOf(value, name: "");
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException or ArgumentException or JsonException)
         {
@@ -99,6 +100,11 @@ internal sealed class ValueHash
         return BinaryPrimitives.ReadUInt128LittleEndian(hash);
     }
 
+    private IEnumerable<(string Name, object? Value)> MembersOf(object value) =>
+        contracts?.GetTypeInfo(value.GetType()) is { Kind: JsonTypeInfoKind.Object } contract
+            ? contract.Properties.Select(property => (property.Name, property.Get?.Invoke(value)))
+            : ValuesOf(value);
+
     private UInt128 HashOf(object? value, string name)
     {
         using var scratch = BinaryScratch.Rent();
@@ -127,7 +133,7 @@ internal sealed class ValueHash
         writer.Write(_path.Count == 0 || RoomContracts.IsFramework(type) ? "" : type.Name);
         if (!_path.Add(value))
             return;
-        WriteUnordered(writer, [.. from field in ValuesOf(value) where field.Value is not null select HashOf(field.Value, field.Name)]);
+        WriteUnordered(writer, [.. from field in MembersOf(value) where field.Value is not null select HashOf(field.Value, field.Name)]);
         var items = HasItems(type) ? ((IEnumerable)value).Cast<object?>() : [];
         if (value is IDictionary || RoomContracts.ComparerOf(type) is not null)
         {

@@ -47,16 +47,20 @@ public class ConverterKeySpecs
 
     private sealed record WithSet(ImmutableHashSet<Tag> Tags) : IRoomCall<int>;
 
-    private abstract record Traced
+    private sealed record TracedSet(ImmutableHashSet<string> Tags) : IRoomCall<int>
+    {
+        /// <summary>Stands for what changes only with the process, such as the hash code of a string.</summary>
+        public static int CurrentProcess { get; set; }
+
+        [JsonIgnore]
+        public int Process { get; } = CurrentProcess;
+    }
+
+    private sealed record TracedTotal(int Price, int Count) : IRoomCall<int>
     {
         [JsonIgnore]
         public Guid Trace { get; } = Guid.NewGuid();
-    }
 
-    private sealed record TracedSet(ImmutableHashSet<string> Tags) : Traced, IRoomCall<int>;
-
-    private sealed record TracedTotal(int Price, int Count) : Traced, IRoomCall<int>
-    {
         public int Total => Price * Count;
     }
 
@@ -175,6 +179,7 @@ public class ConverterKeySpecs
         var runs = 0;
         var order = rooms.Script.Step(async (_, cancel) =>
         {
+            TracedSet.CurrentProcess = runs;
             var account = rooms.Runtime.Get<AccountRoom>("a");
             var charges = hasSet ? await account.CallAsync(new TracedSet(["a"]), cancel) : await account.CallAsync(new TracedTotal(2, 3), cancel);
             return ++runs == 1 ? throw new InvalidOperationException() : $"{charges}";
