@@ -37,14 +37,13 @@ public sealed class AccountRoom(IRooms rooms, Sabotage sabotage) : BookRoom, IRo
         }
         else
         {
-            var shop = rooms.Get<ShopRoom>(order.To);
-            await (sabotage.Without == Safeguard.NestedKeys
-                ? shop.CallOnceAsync(new Credit(order), $"{Guid.NewGuid()}", cancel)
-                : shop.CallAsync(new Credit(order), cancel));
+            await (sabotage.Without == Safeguard.NestedKeys ? OutsideTheTurnAsync(CreditAsync) : CreditAsync());
             await sabotage.BeforeSave.PassAsync();
         }
 
         Enter(order.Id, -order.Amount);
+
+        async Task CreditAsync() => await rooms.Get<ShopRoom>(order.To).CallAsync(new Credit(order), cancel);
     }
 
     public void Handle(Credit credit) => Enter(credit.Order.Id, credit.Order.Amount);
@@ -61,6 +60,13 @@ public sealed class AccountRoom(IRooms rooms, Sabotage sabotage) : BookRoom, IRo
     }
 
     protected override Book Initial() => new(BankRules.OpeningBalance, LastLine: 0, Guests: []);
+
+    // Such a call has neither a derived key nor an entry in the journal, so a retry makes it again.
+    private static Task OutsideTheTurnAsync(Func<Task> call)
+    {
+        using (ExecutionContext.SuppressFlow())
+            return Task.Run(call);
+    }
 }
 
 [Room("shop")]
