@@ -23,7 +23,6 @@ internal sealed class JsonCarrier
     private readonly Func<object?, long>? _maxBytes;
     private readonly Lazy<Func<object?, bool>>? _isExact;
     private bool? _mayVary;
-    private bool? _isWrittenByApplication;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
@@ -48,10 +47,10 @@ internal sealed class JsonCarrier
     public JsonTypeInfo Written { get; }
 
     /// <summary>Whether equal values may have different JSON, because the application's code writes some of it, or they have a set.</summary>
-    public bool MayVary => _mayVary ??= IsWrittenByApplication
+    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract)
         || TypeModel.ContractsIn(Contract).Any(part => part.Type.IsGenericType && HashedSets.Contains(part.Type.GetGenericTypeDefinition()));
 
-    private bool IsWrittenByApplication => _isWrittenByApplication ??= ValueHash.IsNeededFor(Contract);
+    private HashSet<Type> Namesakes => field ??= ValueHash.NamesakesIn(Written);
 
     private JsonTypeInfo ForKeys => field ??= EnumNames.HasUnion(Contract) ? _json.ForKeys.GetTypeInfo(Contract.Type) : Contract;
 
@@ -90,20 +89,13 @@ internal sealed class JsonCarrier
     {
         try
         {
-            // If only the order of a set can vary, the hash must depend on nothing but the JSON. Fields can differ between processes and releases.
-            if (!IsWrittenByApplication)
-                return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written), Written.Options);
-
-            // A member that the JSON lacks can get a new id or time in each read. Such a hash would make a retry look like another call.
-            return Hash() is { } hash && hash == Hash() ? hash : null;
+            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written), Namesakes);
         }
         catch (Exception)
         {
             // A converter can throw anything, and may lack the key to decrypt here. A room that cannot read the call reports that.
             return null;
         }
-
-        UInt128? Hash() => ValueHash.Of(JsonSerializer.Deserialize(bytes, Written));
     }
 
     /// <summary>Reads a value.</summary>

@@ -9,14 +9,21 @@ namespace ClusterActors.Rooms.Keys;
 /// <param name="Delay">For how many milliseconds its run had been going by then.</param>
 internal sealed record JournalChange(string Call, long SentAt, long Delay);
 
+/// <summary>The alias that a nested call first had. A member that its JSON lacks, such as a time, can give a retry another one.</summary>
+/// <param name="ByKey">The <see cref="JournalEntry.Id"/> that the call would have without an alias.</param>
+/// <param name="Id">The <see cref="KeyAlias.Id"/>.</param>
+internal sealed record JournalAlias(UInt128 ByKey, UInt128 Id);
+
 /// <summary>What is known of one nested call. A later entry with the same id replaces it.</summary>
-/// <param name="Id">A hash of the target, the caller, the fingerprint and the number of equal calls before it.</param>
+/// <param name="Id">A hash of the target, and of the call's alias or else its key.</param>
 /// <param name="Change"><see langword="null"/> if the call has certainly changed nothing.</param>
 /// <param name="Reply">Its result or its refusal; <see langword="null"/> if it has neither.</param>
 internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply? Reply)
 {
+    public JournalAlias? Alias { get; init; }
+
     /// <summary>About how many bytes it has in the store.</summary>
-    public int Bytes => 32 + (Change?.Call.Length ?? 0) + (Reply?.Json.Length ?? 0) + (Reply?.Error?.Length ?? 0);
+    public int Bytes => (Alias is null ? 32 : 64) + (Change?.Call.Length ?? 0) + (Reply?.Json.Length ?? 0) + (Reply?.Error?.Length ?? 0);
 }
 
 /// <summary>The nested calls of all runs of one request or alarm, as the current run knows them (R20). It reads no clock and does no I/O.</summary>
@@ -29,6 +36,7 @@ internal sealed class Journal
     private const int MaxLookupBytes = 512 * 1024;
 
     private readonly Dictionary<UInt128, JournalEntry> _entries = [];
+    private readonly Dictionary<UInt128, UInt128> _idsByKey = [];
     private readonly HashSet<UInt128> _unrepeated = [];
 
     // The changes of the earlier runs. One can turn out to be a read, which a retry must still make before the later ones.
@@ -73,6 +81,19 @@ internal sealed class Journal
     /// <summary>A change of an earlier run that this run has not repeated; <see langword="null"/> if there is none.</summary>
     public JournalChange? Unrepeated => _unrepeated.Count == 0 ? null : _entries[_unrepeated.First()].Change;
 
+    /// <summary>Finds the earlier tries of a call by its alias or else by its key, as its target does.</summary>
+    /// <returns>The key with the alias of the first try, and the call's entry without a change or a reply.</returns>
+    public (CallKey Key, JournalEntry Entry) Identify(RoomKey target, CallKey key)
+    {
+        var byKey = KeyHashes.InJournal(target, key.Id);
+        var own = key.Alias is { Id: var alias }
+            ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
+            : new JournalEntry(byKey, Change: null, Reply: null);
+        return (_entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey))) is { } earlier
+            ? (key.WithAlias(earlier.Alias?.Id), earlier with { Change = null, Reply = null })
+            : (key, own);
+    }
+
     public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
 
     /// <summary>Returns the recorded reply that a call gets; <see langword="null"/> if the call must be sent.</summary>
@@ -89,10 +110,9 @@ internal sealed class Journal
 
     /// <summary>Records a new call that is about to leave, together with the outcomes so far.</summary>
     /// <returns>False if they do not fit.</returns>
-    public bool TryBegin(UInt128 id, JournalChange change)
+    public bool TryBegin(JournalEntry entry)
     {
-        var entry = new JournalEntry(id, change, Reply: null);
-        List<JournalEntry> added = [.. _recent.Where(other => other != id).Select(other => _entries[other]), entry];
+        List<JournalEntry> added = [.. _recent.Where(other => other != entry.Id).Select(other => _entries[other]), entry];
         var bytes = _bytes + added.Sum(each => (long)each.Bytes);
         if (bytes > MaxBytes)
             return false;
@@ -112,11 +132,11 @@ internal sealed class Journal
     }
 
     /// <summary>Records a read of the store if it fits. A list can have any size, and must not keep its run from making changes.</summary>
-    public void EndLookup(UInt128 id, byte[] result)
+    public void EndLookup(JournalEntry entry, byte[] result)
     {
         var fits = result.Length <= MaxLookupBytes && _lookupBytes + result.Length <= MaxBytes / 2;
         _lookupBytes += fits ? result.Length : 0;
-        End(new JournalEntry(id, Change: null, fits ? new RoomReply(Id: default, RoomStatus.Done, result) : null));
+        End(entry with { Reply = fits ? new RoomReply(Id: default, RoomStatus.Done, result) : null });
     }
 
     /// <summary>Returns the entries that must be stored before the recorded calls leave.</summary>
@@ -144,5 +164,7 @@ internal sealed class Journal
     {
         _changes += (entry.Change is null ? 0 : 1) - (ChangeOf(entry.Id) is null ? 0 : 1);
         _entries[entry.Id] = entry;
+        if (entry.Alias is { } alias)
+            _idsByKey[alias.ByKey] = entry.Id;
     }
 }

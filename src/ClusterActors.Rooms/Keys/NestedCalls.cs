@@ -34,9 +34,10 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     /// <summary>One try of a call that is sent.</summary>
-    private sealed class Step(NestedCalls owner, UInt128 id, string call, JournalChange? earlier) : INestedCall
+    private sealed class Step(NestedCalls owner, JournalEntry entry, string call, JournalChange? earlier) : INestedCall
     {
-        public UInt128 Id => id;
+        /// <summary>Its entry, without a change or a reply.</summary>
+        public JournalEntry Entry => entry;
 
         public string Call => call;
 
@@ -109,7 +110,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<TReply>(cancellation);
         lock (_lock)
-            return _keys.Start(call.Room, call.Body, (key, id) => Start<TReply>(call, key, id, cancellation));
+            return _keys.Start(call.Room, call.Body, key => Start<TReply>(call, key, cancellation));
     }
 
     /// <summary>Reads the store without a room. A retry gets the recorded result as for a query, unless that was too large.</summary>
@@ -120,10 +121,12 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     public Task<T> LookUpAsync<T>(RoomKey subject, Func<Task<T>> read, Func<T, byte[]> write, Func<byte[], T> parse)
     {
         lock (_lock)
-            return _keys.Start(subject, body: null, (_, id) => RunAsync(id, _journal.ReplyTo(id)));
+            return _keys.Start(subject, body: null, key => RunAsync(_journal.Identify(subject, key).Entry));
 
-        async Task<T> RunAsync(UInt128 id, RoomReply? recorded)
+        async Task<T> RunAsync(JournalEntry entry)
         {
+            var recorded = _journal.ReplyTo(entry.Id);
+
             // Nothing further must run under the lock.
             await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (recorded is not null)
@@ -131,7 +134,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             var result = await read().ConfigureAwait(false);
             var bytes = write(result);
             lock (_lock)
-                _journal.EndLookup(id, bytes);
+                _journal.EndLookup(entry, bytes);
             return result;
         }
     }
@@ -221,14 +224,15 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         await ready.ConfigureAwait(false);
     }
 
-    private Task<TReply> Start<TReply>(OutgoingCall call, CallKey key, UInt128 id, CancellationToken cancellation)
+    private Task<TReply> Start<TReply>(OutgoingCall call, CallKey key, CancellationToken cancellation)
     {
-        var earlier = _journal.ChangeOf(id);
-        var recorded = _journal.ReplyTo(id);
-        var step = new Step(this, id, $"the call {call.Body.Name} to {call.Room}", earlier);
+        (key, var entry) = _journal.Identify(call.Room, key);
+        var earlier = _journal.ChangeOf(entry.Id);
+        var recorded = _journal.ReplyTo(entry.Id);
+        var step = new Step(this, entry, $"the call {call.Body.Name} to {call.Room}", earlier);
         if (recorded is null && earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null))
             return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
-        _journal.Repeat(id);
+        _journal.Repeat(entry.Id);
         if (!call.IsQuery && call.Body.Envelope is { Key: null } envelope)
             call = call with { Body = call.Body.In(WithKey(envelope, call.Room, key, isSent: recorded is null)) };
         Task<TReply> reply;
@@ -336,7 +340,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         }
 
         var change = new JournalChange(step.Call, _context.Node.Now, (long)_context.Clock.Since(Run.Started).TotalMilliseconds);
-        return _journal.TryBegin(step.Id, change) ? null : new RoomException(
+        return _journal.TryBegin(step.Entry with { Change = change }) ? null : new RoomException(
             RoomError.TooLarge,
             $"The room {Run.Room} cannot make {step.Call}. It would have to store more than {Journal.MaxBytes >> 20} MiB of calls and replies for a retry, "
             + "which is the limit. Return smaller replies, or split the work into several calls.");
@@ -384,8 +388,8 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
 
             // Any other failure may be over in a retry.
             var outcome = reply is not null && (reply.Status == RoomStatus.Done || CallFailures.IsRefusal(reply)) ? reply : null;
-            var change = mayHaveEffects ? _journal.ChangeOf(step.Id) : reply is { HasOnlyRead: true } ? null : step.Earlier;
-            _journal.End(new JournalEntry(step.Id, change, outcome));
+            var change = mayHaveEffects ? _journal.ChangeOf(step.Entry.Id) : reply is { HasOnlyRead: true } ? null : step.Earlier;
+            _journal.End(step.Entry with { Change = change, Reply = outcome });
             _mayHaveEffects = _journal.MayHaveEffects;
         }
     }

@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Keys;
 /// parts apart. The ids of the parts and their content are part of the stored format:
 /// <code>
 /// part:  format 1, round, entries
-/// entry: id, fields, [call, sent at, delay], [result], [error type, reason]
+/// entry: id, fields, [id by key, alias], [call, sent at, delay], [result], [error type, reason]
 /// </code>
 /// </remarks>
 /// <param name="place">The result of <see cref="PlaceOf(RoomRequest)"/>.</param>
@@ -25,6 +25,7 @@ internal sealed class StoredJournal(UInt128 place)
         Result = 2,
         Refusal = 4,
         Denial = 8,
+        Alias = 16,
     }
 
     private const byte Format = 1;
@@ -122,7 +123,13 @@ internal sealed class StoredJournal(UInt128 place)
             _ => Fields.Refusal | (reply.IsDenial ? Fields.Denial : Fields.None),
         };
         writer.WriteUInt128(id);
-        writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change)));
+        writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change) | (entry.Alias is null ? Fields.None : Fields.Alias)));
+        if (entry.Alias is { } alias)
+        {
+            writer.WriteUInt128(alias.ByKey);
+            writer.WriteUInt128(alias.Id);
+        }
+
         if (change is not null)
         {
             writer.Write(change.Call);
@@ -145,15 +152,17 @@ internal sealed class StoredJournal(UInt128 place)
     {
         var id = reader.ReadUInt128();
         var fields = (Fields)reader.ReadByte();
+        var alias = fields.HasFlag(Fields.Alias) ? new JournalAlias(reader.ReadUInt128(), reader.ReadUInt128()) : null;
         var change = fields.HasFlag(Fields.Change)
             ? new JournalChange(reader.ReadString(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64())
             : null;
+        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias };
         if (fields.HasFlag(Fields.Result))
-            return new JournalEntry(id, change, new RoomReply(Id: default, RoomStatus.Done, reader.ReadBlock()));
+            return entry with { Reply = new RoomReply(Id: default, RoomStatus.Done, reader.ReadBlock()) };
         var refusal = fields.HasFlag(Fields.Refusal)
             ? new RoomReply(Id: default, RoomStatus.Failed, []) { ErrorType = reader.ReadString(), Error = reader.ReadString() }
             : null;
-        return new JournalEntry(id, change, fields.HasFlag(Fields.Denial) && refusal is not null ? refusal with { IsDenial = true } : refusal);
+        return entry with { Reply = fields.HasFlag(Fields.Denial) && refusal is not null ? refusal with { IsDenial = true } : refusal };
     }
 
     private List<JournalEntry> Read(byte[] part)

@@ -59,7 +59,7 @@ internal sealed record CallKey(KeyOrigin Origin, UInt128 Id, ulong Fingerprint, 
         return key.Session?.Oldest > key.Session?.Number ? throw new FormatException("A key is older than the oldest of its session.") : key;
     }
 
-    public CallKey WithAlias(UInt128 alias) => this with { Alias = new KeyAlias(alias, Id) };
+    public CallKey WithAlias(UInt128? alias) => this with { Alias = alias is { } id ? new KeyAlias(id, Id) : null };
 
     /// <summary>Returns the key under which a required nested call is stored if it has changed nothing. Its id is part of the stored format.</summary>
     /// <remarks>A late copy of the call then changes nothing either. A retry that begins afresh has another round, so its call runs again.</remarks>

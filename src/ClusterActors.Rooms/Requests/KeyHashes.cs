@@ -72,12 +72,12 @@ internal static class KeyHashes
         return new CallKey(KeyOrigin.OneWay, End(scratch), Fingerprint: 0, Session: null);
     }
 
-    /// <summary>Returns what identifies a nested call in the journal of its outer call.</summary>
-    public static UInt128 InJournal(RoomKey target, CallKey key)
+    /// <summary>Returns what identifies the key or the alias of a nested call in the journal of its outer call.</summary>
+    public static UInt128 InJournal(RoomKey target, UInt128 id)
     {
         using var scratch = Begin(Subject.JournalEntry);
         scratch.Writer.Write(target.ToString());
-        scratch.Writer.WriteUInt128(key.Alias?.Id ?? key.Id);
+        scratch.Writer.WriteUInt128(id);
         return End(scratch);
     }
 

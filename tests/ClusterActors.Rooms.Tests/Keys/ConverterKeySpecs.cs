@@ -47,19 +47,30 @@ public class ConverterKeySpecs
 
     private sealed record WithSet(ImmutableHashSet<Tag> Tags) : IRoomCall<int>;
 
-    private sealed record TracedSet(ImmutableHashSet<string> Tags) : IRoomCall<int>
-    {
-        /// <summary>Stands for what changes only with the process, such as the hash code of a string.</summary>
-        public static int CurrentProcess { get; set; }
+    private abstract record Change;
 
-        [JsonIgnore]
-        public int Process { get; } = CurrentProcess;
+    private static class Stock
+    {
+        public sealed record Added(int Amount) : Change;
     }
 
-    private sealed record TracedTotal(int Price, int Count) : IRoomCall<int>
+    private static class Credit
+    {
+        public sealed record Added(int Amount) : Change;
+    }
+
+    private sealed record WithChange(ImmutableHashSet<string> Tags, Change Change) : IRoomCall<int>;
+
+    private sealed record TracedSet(ImmutableHashSet<string> Tags) : IRoomCall<int>
     {
         [JsonIgnore]
-        public Guid Trace { get; } = Guid.NewGuid();
+        public int Trace { get; } = CurrentTrace;
+    }
+
+    private sealed record TracedTotal(int Price, int Count, string Step = "") : IRoomCall<int>
+    {
+        [JsonIgnore]
+        public int Trace { get; } = CurrentTrace;
 
         public int Total => Price * Count;
     }
@@ -87,7 +98,13 @@ public class ConverterKeySpecs
 
         public int Handle(TracedSet call) => Add(new Card($"{call.Tags.Count}"));
 
-        public int Handle(TracedTotal call) => Add(new Card($"{call.Total}"));
+        public int Handle(WithChange call) => Add(new Card($"{call.Change}"));
+
+        public async Task<int> HandleAsync(TracedTotal call)
+        {
+            await steps.ByName[call.Step]();
+            return Add(new Card($"{call.Total}"));
+        }
 
         protected override Account Initial() => new(0, null);
 
@@ -101,6 +118,9 @@ public class ConverterKeySpecs
     private readonly Steps _steps = new(new() { [""] = () => Task.CompletedTask });
     private readonly Script _script = new();
     private int _keyId;
+
+    /// <summary>Stands for what changes between runs, such as the current activity or the hash code of a string.</summary>
+    private static int CurrentTrace { get; set; }
 
     [Theory]
     [InlineData("nonce")]
@@ -170,6 +190,18 @@ public class ConverterKeySpecs
         Assert.Equal("key-reused", refusal.Code);
     }
 
+    [Fact]
+    public async Task Derived_types_of_the_same_name_make_different_calls()
+    {
+        await using var rooms = Start("nonce");
+        var account = rooms.Runtime.Get<AccountRoom>("a");
+
+        Assert.Equal(1, await account.CallOnceAsync(new WithChange([], new Stock.Added(5)), "k"));
+
+        var refusal = await Assert.ThrowsAsync<RoomException>(() => account.CallOnceAsync(new WithChange([], new Credit.Added(5)), "k"));
+        Assert.Equal("key-reused", refusal.Code);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -179,15 +211,39 @@ public class ConverterKeySpecs
         var runs = 0;
         var order = rooms.Script.Step(async (_, cancel) =>
         {
-            TracedSet.CurrentProcess = runs;
+            CurrentTrace = runs;
             var account = rooms.Runtime.Get<AccountRoom>("a");
             var charges = hasSet ? await account.CallAsync(new TracedSet(["a"]), cancel) : await account.CallAsync(new TracedTotal(2, 3), cancel);
             return ++runs == 1 ? throw new InvalidOperationException() : $"{charges}";
         });
 
         await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms.StopRoomsAsync();
 
         Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
+    [Fact]
+    public async Task An_inner_call_finds_its_own_journal_although_an_ignored_member_differs()
+    {
+        await using var rooms = Start("nonce");
+        List<int> counts = [];
+        _steps.ByName["book"] = async () =>
+        {
+            counts.Add(await rooms["counter"].CallAsync(new Count()));
+            await rooms[$"shelf-{counts[^1]}"].CallAsync(new Increment());
+            if (counts.Count == 1)
+                throw new InvalidOperationException();
+        };
+        var order = rooms.Script.Step(async (_, cancel) => $"{await rooms.Runtime.Get<AccountRoom>("a").CallAsync(new TracedTotal(2, 3, "book"), cancel)}");
+
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms["counter"].CallAsync(new Increment());
+        await rooms.StopRoomsAsync();
+        CurrentTrace++;
+
+        Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
+        Assert.Equal([0, 0], counts);
     }
 
     [Fact]

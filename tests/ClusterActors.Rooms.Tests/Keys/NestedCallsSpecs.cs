@@ -21,7 +21,7 @@ public class NestedCallsSpecs
 
         foreach (var reply in replies)
         {
-            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), (key, _) =>
+            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), key =>
             {
                 keys.Add(key);
                 return reply;
@@ -61,11 +61,13 @@ public class NestedCallsSpecs
         Assert.True(Envelope.Read(trailer, isRequired: false) is { IsOfAlarm: true, Position: null });
     }
 
-    [Fact]
-    public void A_stored_journal_never_changes_its_form()
+    [Theory]
+    [InlineData("03")]
+    [InlineData("13" + "0000000000000000" + "0800000000000000" + "0000000000000000" + "0900000000000000")]
+    public void A_stored_journal_never_changes_its_form(string fields)
     {
         var table = new KeyTable();
-        var part = Convert.FromHexString("01" + "0700000000000000" + "0000000000000000" + "0300000000000000" + "03" + "0163" + "05" + "06" + "0131");
+        var part = Convert.FromHexString("01" + "0700000000000000" + "0000000000000000" + "0300000000000000" + fields + "0163" + "05" + "06" + "0131");
         var place = new UInt128(0x6A6F_7572_6E61_6C00, 0x9E37_79B9_7F4A_7C10);
         table.Add(new UsedKey(new CallKey(KeyOrigin.Inherited, place, Fingerprint: 0, Session: null), expires: 10, isRefusal: false, part));
 
@@ -75,6 +77,19 @@ public class NestedCallsSpecs
         Assert.Equal((7UL, new JournalChange("c", SentAt: 5, Delay: 6)), (stored.Round, journal.Unrepeated));
         Assert.Equal("1"u8.ToArray(), journal.ReplyTo(3)!.Json);
         Assert.Equal(part, table.Get(place, now: 10)!.Content);
+    }
+
+    [Theory]
+    [InlineData(1ul, 2ul)]
+    [InlineData(1ul, null)]
+    [InlineData(null, 2ul)]
+    public void A_call_with_a_recorded_key_gets_the_recorded_alias_only_for_the_same_target(ulong? first, ulong? second)
+    {
+        var (key, entry) = new Journal([]).Identify(Target, Outer.WithAlias(first));
+        var journal = new Journal([entry with { Change = new JournalChange("c", SentAt: 0, Delay: 0) }]);
+
+        Assert.Equal((key, entry), journal.Identify(Target, Outer.WithAlias(second)));
+        Assert.Equal(Outer.WithAlias(second), journal.Identify(new RoomKey("cart", "8"), Outer.WithAlias(second)).Key);
     }
 
     [Fact]
