@@ -9,7 +9,6 @@ namespace ClusterActors.Node.Dev;
 internal sealed partial class DevInput(DevPrompt? prompt)
 {
     // The values are the same on Linux and macOS.
-    private const int GetDescriptorFlags = 1;
     private const int TerminalInputSignal = 21;
     private const nint Ignore = 1;
 
@@ -69,10 +68,6 @@ internal sealed partial class DevInput(DevPrompt? prompt)
         if (OperatingSystem.IsWindows())
             return new StreamReader(Console.OpenStandardInput());
 
-        // If standard input was closed, descriptor 0 now belongs to the runtime, which marks its own as close-on-exec.
-        if (Fcntl(0, GetDescriptorFlags) != 0)
-            return TextReader.Null;
-
         // SIGTTIN would suspend a background job that reads from its terminal. When it is ignored, the read fails.
         Signal(TerminalInputSignal, Ignore);
         return new StreamReader(new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read));
@@ -83,9 +78,6 @@ internal sealed partial class DevInput(DevPrompt? prompt)
 
     [LibraryImport("libc", EntryPoint = "getpgrp")]
     private static partial int GetProcessGroup();
-
-    [LibraryImport("libc", EntryPoint = "fcntl")]
-    private static partial int Fcntl(int descriptor, int command);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint Signal(int signal, nint handler);

@@ -85,7 +85,7 @@ public sealed class DevFleetSpecs : IDisposable
     [Theory]
     [Trait("Category", "Soak")]
     [InlineData(Signal.Interrupt, "< /dev/null", 0)]
-    [InlineData(Signal.Terminate, "<&-", 0)]
+    [InlineData(Signal.Terminate, "< /dev/null", 0)]
     [InlineData(Signal.HangUp, "< /dev/null", 0)]
     public Task Another_signal_leaves_no_node_and_no_data(Signal signal, string input, int exitCode) =>
         A_signal_leaves_no_node_and_no_data(signal, input, exitCode);
