@@ -23,6 +23,7 @@ internal sealed class JsonCarrier
     private readonly Func<object?, long>? _maxBytes;
     private readonly Lazy<Func<object?, bool>>? _isExact;
     private bool? _mayVary;
+    private bool? _isWrittenByApplication;
 
     /// <param name="json">The serializer.</param>
     /// <param name="type">The declared type.</param>
@@ -47,10 +48,10 @@ internal sealed class JsonCarrier
     public JsonTypeInfo Written { get; }
 
     /// <summary>Whether equal values may have different JSON, because the application's code writes some of it, or they have a set.</summary>
-    public bool MayVary => _mayVary ??= ValueHash.IsNeededFor(Contract)
+    public bool MayVary => _mayVary ??= IsWrittenByApplication
         || TypeModel.ContractsIn(Contract).Any(part => part.Type.IsGenericType && HashedSets.Contains(part.Type.GetGenericTypeDefinition()));
 
-    private HashSet<Type> Namesakes => field ??= ValueHash.NamesakesIn(Written);
+    private bool IsWrittenByApplication => _isWrittenByApplication ??= ValueHash.IsNeededFor(Contract);
 
     private JsonTypeInfo ForKeys => field ??= EnumNames.HasUnion(Contract) ? _json.ForKeys.GetTypeInfo(Contract.Type) : Contract;
 
@@ -89,7 +90,8 @@ internal sealed class JsonCarrier
     {
         try
         {
-            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written), Namesakes);
+            // The stored hashes of values that the application writes have simple names.
+            return ValueHash.Of(JsonSerializer.Deserialize(bytes, Written), hasFullNames: !IsWrittenByApplication);
         }
         catch (Exception)
         {

@@ -18,8 +18,8 @@ namespace ClusterActors.Rooms.Json;
 /// All workers must agree on the hash, so it must never change. Like the fingerprint of a call, it ignores members that are null,
 /// and the order of members and of the items of sets and dictionaries.
 /// </remarks>
-/// <param name="namesakes">The result of <see cref="NamesakesIn"/>.</param>
-internal sealed class ValueHash(IReadOnlySet<Type>? namesakes)
+/// <param name="hasFullNames">Whether it tells types of the same name apart, such as <c>Stock.Added</c> and <c>Credit.Added</c>.</param>
+internal sealed class ValueHash(bool hasFullNames)
 {
     // A value that exceeds these refers to more than data, for example to a service.
     private const int MaxDepth = 128;
@@ -39,18 +39,12 @@ internal sealed class ValueHash(IReadOnlySet<Type>? namesakes)
     public static bool IsNeededFor(JsonTypeInfo contract) => TypeModel.ContractsIn(contract)
         .Any(part => IsOwn(part.Converter.GetType()) || part.Properties.Any(property => property.Get is not null && IsComputed(property)));
 
-    /// <summary>Lists the derived types and union cases that only a full name tells apart, such as <c>Stock.Added</c> and <c>Credit.Added</c>.</summary>
-    public static HashSet<Type> NamesakesIn(JsonTypeInfo contract) => [.. TypeModel.ContractsIn(contract).SelectMany(each => TypeModel.PartsOf(each)
-        .Where(part => part.Kind is PartKind.Derived or PartKind.Case)
-        .GroupBy(part => part.Type!.Name, part => part.Type!)
-        .SelectMany(types => types.Count() > 1 ? types : Enumerable.Empty<Type>()))];
-
     /// <returns><see langword="null"/> if the value hides some of its data, as behind a delegate or a pointer, or is too large.</returns>
-    public static UInt128? Of(object? value, IReadOnlySet<Type>? namesakes = null)
+    public static UInt128? Of(object? value, bool hasFullNames = false)
     {
         try
         {
-            return new ValueHash(namesakes).HashOf(value, name: "");
+            return new ValueHash(hasFullNames).HashOf(value, name: "");
         }
         catch (Exception failure) when (failure is NotSupportedException or InvalidOperationException or ArgumentException or JsonException)
         {
@@ -131,7 +125,7 @@ internal sealed class ValueHash(IReadOnlySet<Type>? namesakes)
     private void WriteParts(BinaryWriter writer, object value, Type type)
     {
         // The class of a call can be renamed. A reference back to an outer object adds nothing.
-        writer.Write(_path.Count == 0 || RoomContracts.IsFramework(type) ? "" : namesakes?.Contains(type) == true ? $"{type}" : type.Name);
+        writer.Write(_path.Count == 0 || RoomContracts.IsFramework(type) ? "" : hasFullNames ? $"{type}" : type.Name);
         if (!_path.Add(value))
             return;
         WriteUnordered(writer, [.. from field in ValuesOf(value) where field.Value is not null select HashOf(field.Value, field.Name)]);

@@ -12,6 +12,8 @@ public class ValueHashSpecs
         public string Nonce => Guid.NewGuid().ToString();
     }
 
+    private sealed record Stamped(Stamp Stamp);
+
     private union Payment(Stamp, int);
 
     // Version 0.16 has computed these on .NET 10.
@@ -24,6 +26,18 @@ public class ValueHashSpecs
     [InlineData("-100000000000000000000", "097f157f5b6708504adb130c6896fde8")]
     public void A_large_integer_keeps_its_stored_hash(string number, string hash) =>
         Assert.Equal(hash, ValueHash.Of(new object[] { BigInteger.Parse(number, CultureInfo.InvariantCulture) })?.ToString("x32", null));
+
+    [Fact]
+    public void A_call_with_a_computed_property_keeps_the_simple_names_of_its_stored_hash()
+    {
+        var call = new Stamped(new Stamp());
+        var carrier = new JsonCarrier(new RoomJson(new JsonSerializerOptions(), []), typeof(Stamped), "call");
+
+        var hash = carrier.HashOfValue(JsonSerializer.SerializeToUtf8Bytes(call, carrier.Written));
+
+        Assert.Equal(ValueHash.Of(call), hash);
+        Assert.NotEqual(ValueHash.Of(call, hasFullNames: true), hash);
+    }
 
     [Fact]
     public void A_union_needs_the_hash_if_one_of_its_cases_does() =>

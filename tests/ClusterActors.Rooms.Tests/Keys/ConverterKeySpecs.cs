@@ -61,6 +61,11 @@ public class ConverterKeySpecs
 
     private sealed record WithChange(ImmutableHashSet<string> Tags, Change Change) : IRoomCall<int>;
 
+    private sealed record Patch(Dictionary<string, string?> Fields) : IRoomCall<int>
+    {
+        public bool IsEmpty => Fields.Count == 0;
+    }
+
     private sealed record TracedSet(ImmutableHashSet<string> Tags) : IRoomCall<int>
     {
         [JsonIgnore]
@@ -99,6 +104,9 @@ public class ConverterKeySpecs
         public int Handle(TracedSet call) => Add(new Card($"{call.Tags.Count}"));
 
         public int Handle(WithChange call) => Add(new Card($"{call.Change}"));
+
+        public int Handle(Patch call) =>
+            call.Fields.ContainsKey("city") && State.Charges == 0 ? throw Refuse("Remove the street first.", "order") : Add(new Card("patch"));
 
         public async Task<int> HandleAsync(TracedTotal call)
         {
@@ -221,6 +229,21 @@ public class ConverterKeySpecs
         await rooms.StopRoomsAsync();
 
         Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
+    [Fact]
+    public async Task A_refused_inner_call_runs_again_after_another_one_with_its_key()
+    {
+        await using var rooms = Start("nonce");
+        var account = rooms.Runtime.Get<AccountRoom>("a");
+        Task<int> RemoveAsync(string field) => account.CallAsync(new Patch(new() { [field] = null }));
+        var order = rooms.Script.Step(async (_, _) =>
+        {
+            await Assert.ThrowsAsync<RoomException>(() => RemoveAsync("city"));
+            return $"{await RemoveAsync("street")} {await RemoveAsync("city")}";
+        });
+
+        Assert.Equal("1 2", await rooms.Room.CallOnceAsync(order, "k"));
     }
 
     [Fact]
