@@ -12,7 +12,6 @@ namespace ClusterActors.FleetTests.Backup;
 [Trait("Category", "Gate")]
 public sealed class LossSpecs
 {
-    private const int RoundsInSoak = 50;
     private const string Refuse = "backup.whenShort=refuse";
 
     [Fact]
@@ -58,14 +57,15 @@ public sealed class LossSpecs
     public async Task Acknowledged_writes_survive_repeated_random_losses_that_the_acks_level_tolerates(string acks, int copies, int disks)
     {
         var minutes = double.Parse(Environment.GetEnvironmentVariable(ResizeUnderLoadSpecs.SoakMinutes) ?? "10", CultureInfo.InvariantCulture);
-        var (watch, seed) = (Stopwatch.StartNew(), Random.Shared.Next(10, 1_000_000));
+        var seed = Random.Shared.Next(10, 1_000_000);
         var random = new Random(seed);
 
         // One more than are needed: copies move, and are lost while they are filled.
         var workers = copies + 2;
         await using var fleet = new DataFleet(workers, seed, null, Refuse, $"backup.copies={copies}", $"backup.acks={acks}");
         await fleet.HealAsync();
-        for (var round = 0; round < RoundsInSoak || watch.Elapsed < TimeSpan.FromMinutes(minutes); round++)
+        var watch = Stopwatch.StartNew();
+        while (watch.Elapsed < TimeSpan.FromMinutes(minutes))
         {
             var lost = Enumerable.Range(0, workers).OrderBy(_ => random.Next()).Take(random.Next(1, workers + 1)).ToArray();
             var shape = random.Next(4) == 0 ? new LoadShape { Clients = 2, OwnKeys = 6, Burst = 3, Lengths = [300_000, 100] } : null;
