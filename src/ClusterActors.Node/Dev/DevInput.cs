@@ -12,7 +12,7 @@ internal sealed partial class DevInput(DevPrompt? prompt)
     private const int TerminalInputSignal = 21;
     private const nint Ignore = 1;
 
-    private readonly Lazy<TextReader> _plain = new(Open);
+    private readonly Lazy<StreamReader> _plain = new(Open);
 
     // On Unix, Console changes the terminal's settings before it reads, which suspends a background job.
     private static bool IsInForeground => OperatingSystem.IsWindows() || GetForegroundGroup(0) == GetProcessGroup();
@@ -63,7 +63,7 @@ internal sealed partial class DevInput(DevPrompt? prompt)
         throw new IOException("The terminal has closed, or belongs to another job.");
     }
 
-    private static TextReader Open()
+    private static StreamReader Open()
     {
         if (OperatingSystem.IsWindows())
             return new StreamReader(Console.OpenStandardInput());
