@@ -37,7 +37,6 @@ internal sealed class Journal
 
     private readonly Dictionary<UInt128, JournalEntry> _entries = [];
     private readonly Dictionary<UInt128, UInt128> _idsByKey = [];
-    private readonly HashSet<UInt128> _identified = [];
     private readonly HashSet<UInt128> _unrepeated = [];
 
     // The changes of the earlier runs. One can turn out to be a read, which a retry must still make before the later ones.
@@ -90,9 +89,9 @@ internal sealed class Journal
         var own = key.Alias is { Id: var alias }
             ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
             : new JournalEntry(byKey, Change: null, Reply: null);
-        var entry = (_entries.GetValueOrDefault(own.Id) ?? HolderOf(byKey)) is { } earlier ? earlier with { Change = null, Reply = null } : own;
-        _identified.Add(entry.Id);
-        return (key.WithAlias(entry.Alias?.Id), entry);
+        return (_entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey))) is { } earlier
+            ? (key.WithAlias(earlier.Alias?.Id), earlier with { Change = null, Reply = null })
+            : (key, own);
     }
 
     public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
@@ -158,12 +157,6 @@ internal sealed class Journal
             ? [.. needed]
             : [.. needed.Select(entry => _recent.Contains(entry.Id) ? entry with { Reply = null } : entry)];
     }
-
-    // A call of this run that has changed nothing leaves its key to the next one, which can differ in the names of its null members.
-    private JournalEntry? HolderOf(UInt128 byKey) =>
-        _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey)) is { } entry && (entry.Change is not null || !_identified.Contains(entry.Id))
-            ? entry
-            : null;
 
     private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);
 

@@ -1,8 +1,12 @@
+using System.Runtime.InteropServices;
 using ClusterActors.Rooms.Requests;
 
 namespace ClusterActors.Rooms.Keys;
 
-/// <summary>Derives the keys of one run's calls to rooms (R9). Version 0.17 derives the same ones, so a retry can run on either. Not thread-safe.</summary>
+/// <summary>Derives the keys of one run's calls to rooms (R9). Not thread-safe.</summary>
+/// <remarks>
+/// Version 0.17 derives the same ones, so a retry can run on either. It only differs in giving the key of a failed call to one with other null members.
+/// </remarks>
 internal sealed class NestedKeys
 {
     // Stand for the fingerprints of the requests that have no call.
@@ -12,6 +16,7 @@ internal sealed class NestedKeys
     private readonly RoomKey _room;
     private readonly CallKey _outer;
     private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), (int Earlier, Task Reply)> _last = [];
+    private readonly Dictionary<(RoomKey Target, Caller Caller, ulong Fingerprint), int> _counts = [];
     private readonly List<Task> _replies;
 
     /// <param name="room">The room that runs the outer call.</param>
@@ -43,18 +48,27 @@ internal sealed class NestedKeys
         var given = (ulong)(body?.Envelope?.Key?.Id ?? 0);
         var alike = (target, caller, Fingerprint: fingerprint ^ given);
         var sameValues = alike with { Fingerprint = (values ?? fingerprint) ^ given };
-        var (earlier, earlierByValue) = (CountEarlier(alike), CountEarlier(sameValues));
+
+        // Calls that differ only in the names of null members, such as the keys of a dictionary, are alike but not the same.
+        var same = body is HandlerRequest request && KeyHashes.FingerprintWithNulls(request.Call) is { } exact
+            ? alike with { Fingerprint = exact ^ given }
+            : alike;
+        var earlier = CountEarlier(alike, same);
+        var earlierByValue = values is null ? earlier : CountEarlier(sameValues, sameValues);
         var key = KeyHashes.Nested(_outer, _room, caller, alike.Fingerprint, earlier);
         if (values is not null || KeyHashes.MayVary(_outer))
             key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, caller, sameValues.Fingerprint, earlierByValue));
         var reply = start(key);
-        _last[alike] = (earlier, reply);
-        _last[sameValues] = (earlierByValue, reply);
+        _last[same] = (earlier, reply);
+        if (values is not null)
+            _last[sameValues] = (earlierByValue, reply);
         _replies.Add(reply);
         return reply;
     }
 
     // The same call after a failure is another try, and gets the same key.
-    private int CountEarlier((RoomKey, Caller, ulong) alike) =>
-        _last.TryGetValue(alike, out var last) ? last.Earlier + (last.Reply.IsFaulted || last.Reply.IsCanceled ? 0 : 1) : 0;
+    private int CountEarlier((RoomKey, Caller, ulong) alike, (RoomKey, Caller, ulong) same) =>
+        _last.TryGetValue(same, out var last) && (last.Reply.IsFaulted || last.Reply.IsCanceled)
+            ? last.Earlier
+            : CollectionsMarshal.GetValueRefOrAddDefault(_counts, alike, out _)++;
 }

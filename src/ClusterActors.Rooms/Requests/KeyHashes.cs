@@ -122,11 +122,17 @@ internal static class KeyHashes
     /// It ignores the order of members, because that of a dictionary differs between processes. It also ignores members that are null,
     /// so that a release can add an optional argument.
     /// </remarks>
-    public static ulong FingerprintOf(SerializedCall call)
+    public static ulong FingerprintOf(SerializedCall call) => FingerprintOf(call, keepsNulls: false);
+
+    /// <summary>Also hashes the members that are null. It is not stored, and is <see langword="null"/> if there certainly are none.</summary>
+    public static ulong? FingerprintWithNulls(SerializedCall call) =>
+        call.Escaped.AsSpan().IndexOf("null"u8) < 0 ? null : FingerprintOf(call, keepsNulls: true);
+
+    private static ulong FingerprintOf(SerializedCall call, bool keepsNulls)
     {
         using var scratch = Begin(Subject.Arguments);
         scratch.Writer.Write(call.Name);
-        WriteJson(scratch.Writer, call.Escaped);
+        WriteJson(scratch.Writer, call.Escaped, keepsNulls);
         return (ulong)End(scratch);
     }
 
@@ -191,7 +197,7 @@ internal static class KeyHashes
     }
 
     /// <summary>Writes the kind of a value, and then the number and the content of its members, items or bytes.</summary>
-    private static void WriteJson(BinaryWriter writer, ReadOnlySpan<byte> json)
+    private static void WriteJson(BinaryWriter writer, ReadOnlySpan<byte> json, bool keepsNulls)
     {
         var reader = new Utf8JsonReader(json, new JsonReaderOptions { MaxDepth = RawJson.Deep.MaxDepth });
         reader.Read();
@@ -209,7 +215,7 @@ internal static class KeyHashes
         while (reader.Read() && reader.CurrentDepth > 0)
         {
             var name = kind == JsonValueKind.Object ? reader.GetString() : null;
-            if (name is null || (reader.Read() && reader.TokenType != JsonTokenType.Null))
+            if (name is null || (reader.Read() && (keepsNulls || reader.TokenType != JsonTokenType.Null)))
                 parts.Add(new Part(name, Skip(ref reader)));
         }
 
@@ -220,7 +226,7 @@ internal static class KeyHashes
         {
             if (name is not null)
                 writer.Write(name);
-            WriteJson(writer, json[value]);
+            WriteJson(writer, json[value], keepsNulls);
         }
     }
 

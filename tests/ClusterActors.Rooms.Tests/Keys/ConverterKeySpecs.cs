@@ -111,7 +111,7 @@ public class ConverterKeySpecs
         public async Task<int> HandleAsync(TracedTotal call)
         {
             await steps.ByName[call.Step]();
-            return Add(new Card($"{call.Total}"));
+            return call.Count == 0 ? throw Refuse("Order at least one.", "empty") : Add(new Card($"{call.Total}"));
         }
 
         protected override Account Initial() => new(0, null);
@@ -232,7 +232,7 @@ public class ConverterKeySpecs
     }
 
     [Fact]
-    public async Task A_refused_inner_call_runs_again_after_another_one_with_its_key()
+    public async Task A_refused_inner_call_does_not_leave_its_key_to_one_with_other_null_members()
     {
         await using var rooms = Start("nonce");
         var account = rooms.Runtime.Get<AccountRoom>("a");
@@ -244,6 +244,29 @@ public class ConverterKeySpecs
         });
 
         Assert.Equal("1 2", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
+    [Fact]
+    public async Task A_retry_gets_each_refusal_of_a_call_whose_ignored_member_differs()
+    {
+        await using var rooms = Start("nonce");
+        var runs = 0;
+        var order = rooms.Script.Step(async (_, cancel) =>
+        {
+            CurrentTrace = runs;
+            for (var attempt = 0; attempt < 2; attempt++)
+            {
+                var refusal = await Assert.ThrowsAsync<RoomException>(() => rooms.Runtime.Get<AccountRoom>("a").CallAsync(new TracedTotal(2, 0), cancel));
+                Assert.Equal("empty", refusal.Code);
+            }
+
+            var count = await rooms["counter"].CallAsync(new Increment(), cancel);
+            return ++runs == 1 ? throw new InvalidOperationException() : $"{count}";
+        });
+
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        Assert.Equal("1", await rooms.Room.CallOnceAsync(order, "k"));
     }
 
     [Fact]
