@@ -15,7 +15,7 @@ internal sealed record JournalChange(string Call, long SentAt, long Delay);
 internal sealed record JournalAlias(UInt128 ByKey, UInt128 Id);
 
 /// <summary>What is known of one nested call. A later entry with the same id replaces it.</summary>
-/// <param name="Id">A hash of the target, and of the call's alias or else its key.</param>
+/// <param name="Id">A hash of the target, and of the call's alias or else its key. After a refusal, it is a hash of the refused try's id.</param>
 /// <param name="Change"><see langword="null"/> if the call has certainly changed nothing.</param>
 /// <param name="Reply">Its result or its refusal; <see langword="null"/> if it has neither.</param>
 internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply? Reply)
@@ -38,6 +38,9 @@ internal sealed class Journal
     private readonly Dictionary<UInt128, JournalEntry> _entries = [];
     private readonly Dictionary<UInt128, UInt128> _idsByKey = [];
     private readonly HashSet<UInt128> _unrepeated = [];
+
+    // For each call of this run, the entry of its last try by that of its first.
+    private readonly Dictionary<UInt128, UInt128> _lastTries = [];
 
     // The changes of the earlier runs. One can turn out to be a read, which a retry must still make before the later ones.
     private readonly HashSet<UInt128> _earlier = [];
@@ -89,9 +92,9 @@ internal sealed class Journal
         var own = key.Alias is { Id: var alias }
             ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
             : new JournalEntry(byKey, Change: null, Reply: null);
-        return (_entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey))) is { } earlier
-            ? (key.WithAlias(earlier.Alias?.Id), earlier with { Change = null, Reply = null })
-            : (key, own);
+        var first = _entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey)) ?? own;
+        var id = NextTry(target, first.Id);
+        return (key.WithAlias(first.Alias?.Id), new JournalEntry(id, Change: null, Reply: null) { Alias = id == first.Id ? first.Alias : null });
     }
 
     public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
@@ -156,6 +159,15 @@ internal sealed class Journal
         return needed.Sum(entry => (long)entry.Bytes) <= MaxBytes
             ? [.. needed]
             : [.. needed.Select(entry => _recent.Contains(entry.Id) ? entry with { Reply = null } : entry)];
+    }
+
+    // A try after a refusal has the same key, but an entry of its own. A retry must get that refusal too, because the calls in between depend on it.
+    private UInt128 NextTry(RoomKey target, UInt128 first)
+    {
+        if (!_lastTries.TryGetValue(first, out var last))
+            return _lastTries[first] = first;
+        var wasRefused = _entries.GetValueOrDefault(last)?.Reply is { Status: not RoomStatus.Done };
+        return _lastTries[first] = wasRefused ? KeyHashes.InJournal(target, last) : last;
     }
 
     private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);

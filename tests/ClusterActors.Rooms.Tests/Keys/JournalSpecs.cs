@@ -100,6 +100,30 @@ public sealed class JournalSpecs : IAsyncLifetime
         Assert.Equal(("True", 1), (await RetryAsync(order), await CountAsync("b")));
     }
 
+    [Theory]
+    [InlineData("call", "failure")]
+    [InlineData("call", "crash")]
+    [InlineData("query", "failure")]
+    [InlineData("query", "crash")]
+    public async Task A_retry_gets_the_refusals_of_a_call_that_its_run_has_repaired_and_made_again(string kind, string interruption)
+    {
+        var take = _rooms.Script.Step((stock, _) => stock.State.Count < 2
+            ? throw new RoomException(RoomError.Refused, "Sold out.") { Code = "sold-out" }
+            : Task.FromResult($"{(kind == "call" ? stock.Add() : stock.State.Count)}"));
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            var stock = room.Other("b");
+            var restocks = 0;
+            while (await Record.ExceptionAsync(TakeAsync) is RoomException { Code: "sold-out" })
+                restocks = await stock.CallAsync(Increment, cancel);
+            return $"{Interrupt(interruption, room)}{restocks}";
+
+            Task TakeAsync() => kind == "call" ? stock.CallAsync(take, cancel) : stock.CallAsync(new RunQuery(take.Step), cancel);
+        });
+
+        Assert.Equal(("2", 2, kind == "call" ? 3 : 2), (await RetryAsync(order), _runs, await CountAsync("b")));
+    }
+
     [Fact]
     public async Task A_retry_gets_the_first_list_and_so_deletes_the_remaining_rooms()
     {
