@@ -7,6 +7,8 @@ namespace ClusterActors.Actors.Tests;
 
 /// <summary>What a node gives back: the threads and sockets of the process are looked at, so nothing else may run.</summary>
 [Collection(AloneCollection.Name)]
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed partial class NothingLeftSpecs
 {
     [Theory]

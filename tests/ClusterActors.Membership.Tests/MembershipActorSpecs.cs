@@ -91,6 +91,8 @@ public static class MembershipActorSpecs
             });
     }
 
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public class A_member : MembershipKit
     {
         [Fact]

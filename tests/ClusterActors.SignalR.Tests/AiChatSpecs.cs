@@ -14,6 +14,8 @@ using Microsoft.Extensions.Logging;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>The sample AiChat without a browser.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class AiChatSpecs
 {
     private static readonly string TypesFile = Path.Combine(Repository.Root, "samples/AiChat/rooms.d.ts");

@@ -17,6 +17,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>Views, histories and published values under the serializers of an application.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ApplicationSerializerSpecs
 {
     public sealed record Open(string Title) : IRoomCall;
@@ -107,8 +109,6 @@ public sealed class ApplicationSerializerSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Options_that_know_only_the_types_of_the_application_carry_those_of_the_product(bool messagePack)
     {
         await using var app = await StartAsync(hubs => hubs

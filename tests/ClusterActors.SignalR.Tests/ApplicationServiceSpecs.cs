@@ -12,6 +12,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>Rooms and commands behind the filters, decorators and replacements of an application.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ApplicationServiceSpecs
 {
     /// <summary>Passes every call on, and wraps the references that it returns.</summary>
@@ -66,8 +68,6 @@ public sealed class ApplicationServiceSpecs
     [InlineData("wrapped services", false)]
     [InlineData("derived services and fixed contracts", true)]
     [InlineData("derived services and fixed contracts", false)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Commands_and_watches_work_behind_the_parts_of_an_application(string parts, bool areBeforeOurs)
     {
         await using var app = await StartAsync(Hosting.Kestrel, areBeforeOurs, ApplicationParts.ByName[parts]);

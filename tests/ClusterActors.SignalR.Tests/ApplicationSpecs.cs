@@ -38,6 +38,8 @@ public sealed class ApplicationSpecs : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_hosted_service_that_is_registered_first_uses_hubs_rooms_and_the_store_in_its_start_and_its_stop()
     {
         for (var run = 1; run <= 2; run++)

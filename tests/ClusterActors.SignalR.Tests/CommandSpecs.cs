@@ -97,6 +97,8 @@ public sealed class CommandSpecs(CommandSpecs.Bank bank) : IClassFixture<Command
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Commands_wait_for_the_connection_and_take_effect_once_and_in_order_through_lost_replies(bool messagePack)
     {
         await using var connection = Create(messagePack);

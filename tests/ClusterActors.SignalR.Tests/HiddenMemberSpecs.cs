@@ -15,6 +15,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>What a hub's protocol hides in its results does not reach a client through a room.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class HiddenMemberSpecs
 {
     public abstract record Item;
@@ -96,8 +98,6 @@ public sealed class HiddenMemberSpecs
     [InlineData("MessagePack")]
     [InlineData("Newtonsoft.Json")]
     [InlineData("AddJsonProtocol")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_hidden_member_is_in_no_view_patch_entry_or_published_value(string serializer)
     {
         await using var app = await StartAsync(serializer);

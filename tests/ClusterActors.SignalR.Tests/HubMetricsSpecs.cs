@@ -12,6 +12,8 @@ using Microsoft.Extensions.Hosting;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>The metrics of hubs, as a listener of the node's meter gets them.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
 {
     public sealed class FeedHub<T> : Hub
@@ -49,8 +51,6 @@ public sealed class HubMetricsSpecs : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Calls_are_counted_by_their_result_and_a_refusal_is_no_error(bool isOnKestrel)
     {
         await using var client = await HubClient.ConnectAsync(await StartAsync(isOnKestrel));

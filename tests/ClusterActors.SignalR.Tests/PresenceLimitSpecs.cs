@@ -11,6 +11,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>The limits of a watch, with members that have no sockets.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class PresenceLimitSpecs : IAsyncLifetime
 {
     private sealed class Handler(Action<IBusinessHost> started) : IAsyncBusinessHandler

@@ -13,6 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>The sample Quiz, as its page uses it.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class QuizSpecs
 {
     private sealed class QuizApp : WebApplicationFactory<QuizHub>
@@ -21,8 +23,6 @@ public sealed class QuizSpecs
     }
 
     [SkippableFact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Two_players_meet_in_the_lobby_and_reach_the_leaderboard()
     {
         await using var app = new QuizApp();

@@ -17,6 +17,8 @@ public sealed class ReadOnlyController : ControllerBase
 }
 
 /// <summary>What becomes of a refusal on its way through the application's middleware.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class RefusalMiddlewareSpecs
 {
     /// <summary>Notes an abort, which a fast client of a complete response may not notice.</summary>
@@ -148,8 +150,6 @@ public sealed class RefusalMiddlewareSpecs
     [Theory]
     [InlineData("nothing")]
     [InlineData("a catch-all")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_refusal_breaks_only_a_response_that_is_incomplete(string errors)
     {
         await using var app = await WalletSite.StartAsync(Hosting.Kestrel, pipeline => pipeline.MapGet("/late/{body}", RefuseLateAsync));

@@ -98,11 +98,11 @@ public sealed class DoorHub(IRooms rooms) : Hub
 }
 
 /// <summary>Refusals and subscribers on both kinds of hub hosting.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class RefusalSpecs
 {
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_refusal_reaches_the_clients_of_a_hub_on_the_own_transport()
     {
         using var setup = new HubHost();

@@ -13,6 +13,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class RoomAccessSpecs
 {
     private const string MayNotRead = "You are not allowed to read this room. (forbidden)";

@@ -6,6 +6,8 @@ namespace ClusterActors.SignalR.Tests;
 
 /// <summary>Messages over the limits of the transport: 1 MiB for a message, and 4 MiB for unread output.</summary>
 [Collection(nameof(SharedFleet))]
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class SizeSpecs(HubFleet fleet)
 {
     private const int MoreThanBuffersHold = 24_000_000;

@@ -30,6 +30,8 @@ public sealed class TranslatedRefusalSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_filter_that_is_added_before_ClusterActors_rewords_a_refusal_and_a_command_keeps_its_code()
     {
         await using var app = await new Deployment<ShopHub>(Hosting.Kestrel)

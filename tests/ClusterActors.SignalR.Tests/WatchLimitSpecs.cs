@@ -60,6 +60,8 @@ public sealed class WatchLimitSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_stream_beyond_the_limit_of_its_connection_is_refused_until_another_has_ended()
     {
         await using var app = await StartAsync();
@@ -83,6 +85,8 @@ public sealed class WatchLimitSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_watch_for_which_the_instance_has_no_capacity_gets_a_code_in_a_hub_and_status_503_over_HTTP()
     {
         await using var app = await StartAsync();
@@ -102,6 +106,8 @@ public sealed class WatchLimitSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_view_as_large_as_a_state_reaches_a_client_of_the_own_transport()
     {
         using var host = _setup.Build(hubs => hubs.MapHub<WallHub>("/wall"), services => services.AddRoom<WallRoom>());
@@ -115,6 +121,8 @@ public sealed class WatchLimitSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_refusal_ends_an_event_stream_with_its_reason_and_aborts_any_other_body()
     {
         await using var app = await StartAsync();

@@ -3,6 +3,8 @@ using ClusterActors.Actors.Tests.Harness;
 namespace ClusterActors.Actors.Tests.Commands;
 
 /// <summary>Worker threads are added and removed while clients are served (actions 2 and 3).</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ThreadCommandSpecs
 {
     /// <summary>Numbers that come back with the thread that handled each.</summary>

@@ -213,6 +213,8 @@ public sealed class DataHandlerSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Pipelined_gets_of_large_values_all_reach_a_slow_client()
     {
         const int size = 900 * 1024;

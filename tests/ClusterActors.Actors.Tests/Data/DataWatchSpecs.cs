@@ -7,6 +7,8 @@ using ClusterActors.Replication.Sessions;
 namespace ClusterActors.Actors.Tests.Data;
 
 /// <summary>Clients that watch keys over real connections (PROTOCOL.md section 8).</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class DataWatchSpecs : IAsyncLifetime
 {
     private DataNode? _node;

@@ -6,6 +6,8 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Tests.Exchange;
 
 /// <summary>Business code of two workers that talk to each other, over real links.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ExchangeBetweenWorkersSpecs
 {
     private static ScriptedHandler Answering(Func<string, ExchangeMessage, ExchangeReply> answer) => new(neverBlocks: false) { Exchange = answer };

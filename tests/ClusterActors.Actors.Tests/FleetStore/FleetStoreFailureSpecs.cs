@@ -79,6 +79,8 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_standalone_server_serves_the_store_without_any_other_node()
     {
         await using var worker = await TestWorker.StartAsync<Counter>(settings: ["clustersSwitch=0", "fleetStore.partitions=2", "fleetStore.timeout=2m"]);
@@ -167,6 +169,8 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Calls_without_a_primary_fail_within_the_limits_and_report_that_nothing_was_written()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.holdPartitions=off", "fleetStore.partitions=1", "fleetStore.timeout=1s");
@@ -181,6 +185,8 @@ public class FleetStoreFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_last_worker_logs_that_it_has_the_only_copy_and_serves_it_after_a_restart()
     {
         await using var fleet = await TestFleet.StartAsync(workers: 1, "fleetStore.partitions=1", "fleetStore.timeout=2m");

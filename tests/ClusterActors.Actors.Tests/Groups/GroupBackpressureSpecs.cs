@@ -63,6 +63,8 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Awaitable_sends_and_sending_clients_wait_for_a_slow_worker_while_local_members_do_not()
     {
         var (fleet, member) = await StartAsync(LargeOutput);
@@ -96,6 +98,8 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_unreachable_worker_does_not_slow_senders_down()
     {
         var (fleet, _) = await StartAsync("worker.groups.resendMemory = 1MiB");
@@ -113,6 +117,8 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_flush_completes_when_the_other_workers_have_received_all_messages()
     {
         var (fleet, member) = await StartAsync();
@@ -133,6 +139,8 @@ public sealed class GroupBackpressureSpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_stopping_node_logs_its_unsent_messages_and_refuses_further_sends()
     {
         var (fleet, _) = await StartAsync();

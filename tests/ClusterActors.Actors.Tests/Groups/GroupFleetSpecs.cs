@@ -4,6 +4,8 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Tests.Groups;
 
 /// <summary>Groups whose members are at several workers, over real links.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class GroupFleetSpecs : IAsyncLifetime
 {
     private readonly RoomsHandler _first = new();

@@ -18,6 +18,8 @@ public sealed class GroupRecoverySpecs
         Assert.All(ids, id => Assert.True(worker.Host.SendToGroup("tea", id, keepAs: id)));
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Messages_are_resent_after_a_lost_link_and_arrive_once_and_in_order()
     {
         await using var fleet = await RelayedFleet.StartAsync();
@@ -158,6 +160,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_unresponsive_worker_is_listed_as_unanswered_and_makes_a_replay_incomplete()
     {
         await using var fleet = await RelayedFleet.StartAsync();
@@ -177,6 +181,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_worker_that_has_shut_down_is_not_listed_as_unanswered()
     {
         await using var fleet = await RelayedFleet.StartAsync();
@@ -262,6 +268,8 @@ public sealed class GroupRecoverySpecs
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_user_is_reachable_from_other_workers_once_the_login_is_published()
     {
         await using var fleet = await RelayedFleet.StartAsync();

@@ -23,6 +23,8 @@ public sealed class NodeFolderCheckSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_under_another_id_is_refused_until_it_has_its_id_or_a_folder()
     {
         await RunAsync("shop-1", _port);

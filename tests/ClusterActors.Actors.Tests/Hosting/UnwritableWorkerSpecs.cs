@@ -7,6 +7,8 @@ using ClusterActors.Worker;
 namespace ClusterActors.Actors.Tests.Hosting;
 
 /// <summary>The tests play the local store of real workers, and ask a real manager for allocations.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class UnwritableWorkerSpecs
 {
     private static readonly Dictionary<string, object> Statuses = new()

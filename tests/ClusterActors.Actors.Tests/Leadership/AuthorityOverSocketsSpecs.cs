@@ -4,6 +4,8 @@ using ClusterActors.Actors.Tests.Harness;
 namespace ClusterActors.Actors.Tests.Leadership;
 
 /// <summary>Whole nodes: three managers and a worker decide over real links who commands.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class AuthorityOverSocketsSpecs : IAsyncLifetime
 {
     private readonly Dictionary<string, TestNode> _managers = [];

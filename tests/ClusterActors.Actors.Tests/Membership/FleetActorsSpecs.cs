@@ -46,6 +46,8 @@ public sealed class FleetActorsSpecs
     [InlineData("value", "AddFleetActors: akka.cluster.gossip-interval = 00:00:01: Akka.NET cannot read")]
     [InlineData("transport", "AddFleetActors: akka.remote.enabled-transports")]
     [InlineData("setup", "does not check security.secretFile")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_application_whose_member_can_never_join_does_not_start(string error, string message)
     {
         using var files = new TemporaryFiles();
@@ -74,6 +76,8 @@ public sealed class FleetActorsSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_invalid_section_stops_the_start_of_an_application()
     {
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });

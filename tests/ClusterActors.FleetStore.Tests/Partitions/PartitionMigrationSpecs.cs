@@ -10,6 +10,8 @@ using static ClusterActors.Replication.Tests.Engine.EngineKit;
 namespace ClusterActors.FleetStore.Tests.Partitions;
 
 /// <summary>A partition in the layout of version 0.7, with a committed and an uncommitted record, moves into the engine.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class PartitionMigrationSpecs : ActorKit
 {
     private const string Name = "primary-3";

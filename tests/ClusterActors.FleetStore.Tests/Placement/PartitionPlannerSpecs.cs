@@ -179,6 +179,8 @@ public class PartitionPlannerSpecs
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_worker_with_a_stalled_disk_loses_its_primaries_and_gets_its_share_back(bool reportsStall)
     {
         for (var seed = 0; seed < 10; seed++)

@@ -13,6 +13,8 @@ namespace ClusterActors.Membership.Tests.Remote;
 public class BulkConnectionSpecs : FleetKit
 {
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Messages_arrive_in_order_with_the_address_of_their_sender()
     {
         var (connection, _, receiver) = await ConnectAsync();
@@ -36,6 +38,8 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_connection_that_is_not_read_fills_up_while_Akka_messages_still_arrive()
     {
         var other = Another(Secrets.Own);
@@ -57,6 +61,8 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_member_with_another_secret_is_refused()
     {
         TransportOf(Sys).Connect(Another(Secrets.Other).SelfAddress, TestActor);
@@ -101,6 +107,8 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_start_of_a_large_message_is_confirmed()
     {
         TransportOf(Sys).Receive(TestActor);
@@ -118,6 +126,8 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_withdrawn_secret_closes_the_connection()
     {
         var (_, other, _) = await ConnectAsync();
@@ -128,6 +138,8 @@ public class BulkConnectionSpecs : FleetKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_connection_survives_a_rotation_of_the_secret()
     {
         var (connection, other, receiver) = await ConnectAsync();

@@ -22,6 +22,8 @@ public static class FleetTransportSpecs
     public class A_peer_that_knows_the_secret : FleetKit
     {
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task A_node_with_the_secret_joins_with_an_ssl_address()
         {
             var other = Another(Secrets.Own);
@@ -33,6 +35,8 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task Messages_between_members_arrive_complete_and_in_order()
         {
             var other = Another(Secrets.Own);
@@ -51,6 +55,8 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task A_message_from_a_member_reaches_a_sleeping_actor_without_the_thread_pool()
         {
             var other = Another(Secrets.Own);
@@ -63,6 +69,8 @@ public static class FleetTransportSpecs
         }
 
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task A_member_that_leaves_is_removed_and_not_marked_unreachable()
         {
             var other = Another(Secrets.Own);
@@ -127,6 +135,8 @@ public static class FleetTransportSpecs
     }
 
     /// <summary>Unlike a server of this program he takes everybody's word, so that only the other end can end it.</summary>
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public class A_peer_that_skips_certificate_checks : FleetKit
     {
         [Theory]
@@ -185,6 +195,8 @@ public static class FleetTransportSpecs
     public class Silent_unauthenticated_peers : FleetKit
     {
         [Fact]
+        [Trait("Category", "Slow")]
+        [Trait("Category", "Gate")]
         public async Task Idle_connections_do_not_prevent_a_member_from_joining()
         {
             var strangers = new List<Socket>();

@@ -36,6 +36,8 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Workers_reach_each_other_as_soon_as_the_fleet_has_started()
     {
         await using var fleet = await TestFleet.StartAsync<Announcer>(workers: 2);
@@ -50,6 +52,8 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_manager_allocates_clients_as_soon_as_the_fleet_has_started()
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
@@ -116,6 +120,8 @@ public class TestFleetSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_invalid_setting_is_reported() =>
         Assert.Contains("backup.copies", (await Assert.ThrowsAsync<ConfigurationException>(() => TestFleet.StartAsync(1, "backup.copies=99"))).Message, StringComparison.Ordinal);
 }

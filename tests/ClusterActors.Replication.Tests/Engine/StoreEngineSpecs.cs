@@ -8,6 +8,8 @@ using static ClusterActors.Replication.Tests.Engine.EngineKit;
 
 namespace ClusterActors.Replication.Tests.Engine;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class StoreEngineSpecs : ActorKit
 {
     private readonly EngineKit _kit;

@@ -9,6 +9,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Replication.Tests.LocalStores;
 
 /// <summary>The <see cref="BackupActor"/> of worker <c>b</c> with real stores, as it takes over the store <c>a</c>.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class AdoptedStoreSpecs : BackupActorSpecBase
 {
     private OriginView? Reported => Origins.Current.FirstOrDefault(origin => origin.Origin == "a");

@@ -9,6 +9,8 @@ using ClusterActors.Replication.Primaries;
 namespace ClusterActors.Replication.Tests.LocalStores;
 
 /// <summary>Worker <c>b</c> and its own store, beside a worker <c>c</c>.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class OwnStoreSpecs : BackupActorSpecBase
 {
     private static readonly HostAndPort OldAddress = new("127.0.0.1", 1);

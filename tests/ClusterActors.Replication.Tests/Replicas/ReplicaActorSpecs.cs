@@ -39,6 +39,8 @@ public sealed class ReplicaActorSpecs : ActorKit
     private string Folder => Path.Combine(_files.Root, $"copy-{_copies}");
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Duplicate_or_reordered_appends_leave_the_replica_with_the_log_of_the_primary()
     {
         for (var seed = 1; seed <= 8; seed++)
@@ -68,6 +70,8 @@ public sealed class ReplicaActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Records_with_a_flipped_bit_are_not_written_and_close_the_link()
     {
         var (log, copy) = (Written(Term, 1, Records), Start());
@@ -130,6 +134,8 @@ public sealed class ReplicaActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_replica_with_committed_records_that_a_forced_primary_lacks_is_set_aside_and_replaced()
     {
         var (log, copy) = (Written(Term, 1, 20), Start());
@@ -165,6 +171,8 @@ public sealed class ReplicaActorSpecs : ActorKit
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_replica_with_a_full_disk_accepts_removals_until_it_has_rejected_a_put()
     {
         var copy = Start();

@@ -267,6 +267,8 @@ public sealed class CommittedEntriesSpecs : IDisposable
     [Theory]
     [InlineData(10_000)]
     [InlineData(900_000)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_replica_under_continuous_writes_applies_to_within_a_megabyte_of_its_log(int bytes)
     {
         var value = new string('v', bytes);

@@ -48,6 +48,8 @@ public class NewRightSpecs
     [InlineData(100, 2000, false)]
     [InlineData(4 * WatchReply.MaxPartBytes, 0, false)]
     [InlineData(4 * WatchReply.MaxPartBytes, 2000, true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_new_right_arrives_after_a_shared_view_from_the_time_of_the_admission(int sharedBytes, int ownBytes, bool isBusy)
     {
         await using var host = new RoomHarness(services: services => services.AddRoom<NoticeRoom>());

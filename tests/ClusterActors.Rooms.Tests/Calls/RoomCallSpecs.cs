@@ -35,6 +35,8 @@ public class RoomCallSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Concurrent_call_loops_get_a_fair_share_of_the_threads()
     {
         await using var rooms = new RoomHarness();

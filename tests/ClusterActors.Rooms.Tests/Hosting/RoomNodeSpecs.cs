@@ -57,6 +57,8 @@ public sealed class AuctionHandler(IRooms rooms) : IAsyncBusinessHandler
     }
 }
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class RoomNodeSpecs
 {
     [Fact]

@@ -10,6 +10,8 @@ using ClusterActors.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Releases of one room type with tables start on one store, one after the other.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TableShapeSpecs
 {
     private enum Stage { Open, Parked }

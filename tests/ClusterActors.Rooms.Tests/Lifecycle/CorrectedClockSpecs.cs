@@ -9,6 +9,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Rooms that have run under a clock that was a year ahead.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class CorrectedClockSpecs
 {
     /// <summary>Real timers, with an uptime that moves only when it skips ahead.</summary>
@@ -82,8 +84,6 @@ public class CorrectedClockSpecs
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_scanner_with_a_right_clock_finds_what_another_clock_has_put_into_the_future()
     {
         var time = new SkippingUptime();

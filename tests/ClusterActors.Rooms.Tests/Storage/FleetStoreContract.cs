@@ -16,6 +16,8 @@ public sealed class SharedFleet : IAsyncLifetime
     public async Task DisposeAsync() => await Fleet.DisposeAsync();
 }
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class EmbeddedFleetStoreSpecs(SharedFleet shared) : FleetStoreContract, IClassFixture<SharedFleet>
 {
     protected override IFleetStore One => shared.Fleet.Workers[0].Store;

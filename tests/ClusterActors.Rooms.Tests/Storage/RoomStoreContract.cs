@@ -303,6 +303,8 @@ public sealed class MemoryRoomStoreSpecs : RoomStoreContract
     protected override Task<IRoomStore> CreateAsync() => Task.FromResult<IRoomStore>(new MemoryRoomStore());
 }
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class FleetRoomStoreSpecs : RoomStoreContract, IAsyncLifetime
 {
     private sealed class StoreUser(IFleetStore store, List<IFleetStore> found) : IAsyncBusinessHandler

@@ -12,6 +12,8 @@ public class SubscriberSpecs
     private readonly Script _script = new();
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_room_removes_a_subscriber_in_order_with_its_messages_and_is_told_afterwards()
     {
         await using var room = TestRoom.Start<MatchRoom>(services: AddMatch);
@@ -51,6 +53,8 @@ public class SubscriberSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_subscriber_gets_the_state_and_then_every_message_until_it_leaves()
     {
         await using var room = TestRoom.Start<MatchRoom>(services: AddMatch);
@@ -108,6 +112,8 @@ public class SubscriberSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_room_stays_in_memory_until_its_last_subscriber_has_disconnected()
     {
         RoomRuntime? rooms = null;

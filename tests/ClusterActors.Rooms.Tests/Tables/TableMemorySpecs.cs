@@ -5,6 +5,8 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Rooms in a simulated container of 24 MiB, of which 4 MiB are the reserve.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class TableMemorySpecs
 {
     private sealed class Container(Func<int> usedMiB, int limitMiB = 24) : IProcessMemory

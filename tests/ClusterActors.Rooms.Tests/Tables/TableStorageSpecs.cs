@@ -58,6 +58,8 @@ public partial class TableStorageSpecs
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_room_has_exactly_its_last_rows_after_failed_calls_failed_writes_and_restarts(int seed)
     {
         var clock = new FakeTimeProvider();

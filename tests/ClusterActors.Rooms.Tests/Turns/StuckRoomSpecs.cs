@@ -85,6 +85,8 @@ public sealed class StuckRoomSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Hanging_alarms_do_not_block_other_alarms_and_stay_in_the_index()
     {
         // More rooms than the 16 scanners wake concurrently.

@@ -228,6 +228,8 @@ public class ViewSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Thousands_of_viewers_come_and_go_without_a_write()
     {
         await using var rooms = new RoomHarness();

@@ -10,6 +10,8 @@ using Shop.Tests;
 namespace ClusterActors.SignalR.Tests.Recipes;
 
 /// <summary>The manual's recipes for testing a hub, against the main template. <see cref="AuctionHubTests"/> is the first one.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TestingRecipeSpecs
 {
     [Fact]

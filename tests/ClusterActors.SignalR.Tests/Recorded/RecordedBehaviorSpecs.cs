@@ -20,6 +20,8 @@ public sealed class RecordedBehaviorSpecs
     [Theory]
     [InlineData(Hosting.Kestrel, "site-with-hubs")]
     [InlineData(Hosting.WithoutHubs, "site-without-hubs")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task HTTP_clients_get_the_recorded_responses(Hosting hosting, string program)
     {
         await using var app = await WalletSite.StartAsync(hosting);

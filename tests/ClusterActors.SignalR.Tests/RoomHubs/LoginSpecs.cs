@@ -84,6 +84,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_call_without_a_policy_asks_no_authorization_handler()
     {
         await using var site = new RoomHubSite(
@@ -95,6 +97,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_authorization_handler_that_throws_fails_only_its_call_and_does_not_see_the_hello()
     {
         await using var site = new RoomHubSite(
@@ -118,6 +122,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_hello_passes_the_fallback_policy_if_the_application_has_replaced_all_handlers()
     {
         await using var site = new RoomHubSite(
@@ -134,6 +140,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_hub_filter_that_checks_the_fallback_policy_still_refuses()
     {
         await using var site = new RoomHubSite(
@@ -152,6 +160,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_room_hub_with_authentication_refresh_fails_the_start()
     {
         await using var site = new RoomHubSite(
@@ -164,6 +174,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_offer_whose_policy_names_another_login_than_its_hub_fails_the_start()
     {
         await using var site = new RoomHubSite(Office.AddServices, MapForBothLogins);
@@ -174,6 +186,8 @@ public sealed class LoginSpecs(Office office) : IClassFixture<Office>
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Such_a_policy_of_the_applications_own_provider_fails_the_call()
     {
         await using var site = new RoomHubSite(

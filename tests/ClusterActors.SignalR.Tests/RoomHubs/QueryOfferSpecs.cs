@@ -69,6 +69,8 @@ public sealed class QueryOfferSpecs(QueryOfferSpecs.Site site) : IClassFixture<Q
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_awaited_call_is_in_each_query_and_a_query_can_be_called_once()
     {
         await AddAsync("zero");

@@ -10,6 +10,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class StreamMemorySpecs
 {
     /// <summary>Holds up each of Ann's streams at its first item, as a connection does whose page has stopped reading.</summary>
@@ -72,8 +74,6 @@ public sealed class StreamMemorySpecs
     [InlineData("Follow", 0)]
     [InlineData("Older", 9, 1)]
     [InlineData("Presence")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_stream_waits_until_the_guard_has_memory_for_it(string method, params object[] arguments)
     {
         await using var site = new RoomHubSite(

@@ -10,6 +10,8 @@ using static ClusterActors.SignalR.Tests.RoomHubs.Clubs;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>When an open stream checks the policy of its offer.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class StreamPolicySpecs
 {
     private int _checks;
@@ -18,8 +20,6 @@ public sealed class StreamPolicySpecs
     [Theory]
     [InlineData("Watch")]
     [InlineData("Follow", 0)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_removed_user_gets_no_later_item(string method, params object[] arguments)
     {
         await using var site = await StartAsync(offer => Office.Notes(offer).View(policy: "member").History<string>(policy: "member"));

@@ -3,6 +3,8 @@ using ClusterActors.Store.Log;
 namespace ClusterActors.Store.Tests.Log;
 
 /// <summary>The end of a real file, written in whole blocks where it can be.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TailWriterSpecs : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("tail-").FullName;

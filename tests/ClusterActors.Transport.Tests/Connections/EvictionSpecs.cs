@@ -49,6 +49,8 @@ public abstract class EvictionSpecs(TestEngine engine) : TransportContract(engin
     };
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_slowest_reader_is_closed_first_and_the_others_get_everything()
     {
         var port = Host.Listen(Echo);

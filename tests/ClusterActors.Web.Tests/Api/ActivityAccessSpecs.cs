@@ -8,6 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Web.Tests.Api;
 
 /// <summary>The ids of rooms and the texts of errors can contain personal data, so only operators get them.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ActivityAccessSpecs
 {
     private const string Secret = "secret-of-the-servers";

@@ -10,6 +10,8 @@ using ClusterActors.Web.Tests.Harness;
 namespace ClusterActors.Web.Tests.Api;
 
 /// <summary>The routes of jobs and schedules in an application that runs alone.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
 {
     private readonly Invoicing _invoicing = new();
@@ -121,8 +123,6 @@ public sealed class JobApiSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_schedule_goes_on_after_its_hung_run_is_cancelled()
     {
         var billing = new { name = "Billing" };

@@ -6,13 +6,13 @@ using ClusterActors.Web.Tests.Harness;
 namespace ClusterActors.Web.Tests.Api;
 
 /// <summary>What the dashboard learns about each node: its free disk, and the address of its own dashboard.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class NodeFactsSpecs
 {
     [Theory]
     [InlineData("store.stallTimeout=off")]
     [InlineData("clustersSwitch=0")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_worker_that_has_only_local_stores_shows_its_free_disk(string setting)
     {
         await using var node = await WebNode.StartAsync("worker.handler=data", setting);

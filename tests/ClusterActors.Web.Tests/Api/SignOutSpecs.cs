@@ -15,6 +15,8 @@ public sealed class SignOutSpecs
     [Theory]
     [InlineData("DELETE", null)]
     [InlineData("POST", SignIn)] // The new cookie replaces the old one, whose session no sign-out could end.
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_stream_of_another_tab_ends_with_its_session(string method, string? body)
     {
         await using var node = await WebNode.StartAsync(files => [$"security.secretFile=\"{files.Write("secret", Secret)}\""], ["clustersSwitch=0"]);

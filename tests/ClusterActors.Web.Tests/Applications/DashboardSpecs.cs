@@ -11,6 +11,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ClusterActors.Web.Tests.Applications;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class DashboardSpecs
 {
     private const string Commands = "/fleet/api/v1/servers/app-0/commands";
@@ -38,8 +40,6 @@ public sealed class DashboardSpecs
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_drain_is_audited_with_the_users_name_and_fails_the_health_check()
     {
         await using var app = await StartAsync(WebApp.Fleet(1)[0]);

@@ -20,6 +20,8 @@ namespace ClusterActors.Web.Tests.Health;
 public sealed class HealthSpecs
 {
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_is_ready_until_it_drains()
     {
         await using var node = await WebNode.StartAsync();
@@ -35,6 +37,8 @@ public sealed class HealthSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Both_probes_fail_while_a_node_ends_because_it_has_lost_an_actor()
     {
         // The shutdown waits for the lost actor for most of this phase.
@@ -72,6 +76,8 @@ public sealed class HealthSpecs
     [InlineData(1, "")]
     [InlineData(2, "0")]
     [InlineData(3, "0")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_that_reaches_no_other_node_is_live_but_not_ready(int role, string canVote)
     {
         var ports = Enumerable.Range(0, 3).Select(_ => FreePort.Next()).ToList();
@@ -114,6 +120,8 @@ public sealed class HealthSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_node_starts_on_another_HTTP_port_if_the_configured_port_is_in_use()
     {
         using var taken = TcpPort.Open();

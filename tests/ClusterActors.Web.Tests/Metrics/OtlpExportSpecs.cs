@@ -15,6 +15,8 @@ namespace ClusterActors.Web.Tests.Metrics;
 /// <summary>The export to a collector. These tests change the environment of the process, so they run alone.</summary>
 [Collection(nameof(OtlpExportSpecs))]
 [CollectionDefinition(nameof(OtlpExportSpecs), DisableParallelization = true)]
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class OtlpExportSpecs : IDisposable
 {
     private readonly TemporaryFiles _files = new();

@@ -108,6 +108,8 @@ public class MessageHistorySpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void Storing_a_message_stays_fast_in_a_long_history()
     {
         // Ids that differ only at the end make each comparison expensive. Searching the history would not finish in time.

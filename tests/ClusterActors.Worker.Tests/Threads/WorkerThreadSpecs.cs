@@ -117,6 +117,8 @@ public class WorkerThreadSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task No_concurrent_join_succeeds_after_Retire_returns()
     {
         for (var round = 0; round < 500; round++)

@@ -353,6 +353,8 @@ public abstract class AsyncHandlerSpecs(string execution)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Large_replies_to_a_slow_client_apply_backpressure_and_all_arrive()
     {
         const int questions = 200;

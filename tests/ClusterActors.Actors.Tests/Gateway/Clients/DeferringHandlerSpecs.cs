@@ -6,6 +6,8 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
 /// <summary>Business code that owes answers: <c>write</c> is answered when the test says so, everything else at once.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class DeferringHandlerSpecs : IAsyncLifetime
 {
     private readonly ConcurrentQueue<IDeferral> _owed = new();

@@ -3,6 +3,8 @@ using ClusterActors.Actors.Tests.Harness;
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
 /// <summary>Action 70 (PROTOCOL.md section 4.7), asked and answered over real sockets.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ClusterQuerySpecs
 {
     private const string Stranger = "akka.tcp://cluster-actors@127.0.0.1:1";

@@ -80,6 +80,8 @@ public sealed class HostilePeerSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_slow_peer_gets_a_full_window_and_a_peer_that_stops_reading_is_disconnected()
     {
         const int MiB = 1024 * 1024;

@@ -2,6 +2,8 @@ using ClusterActors.Actors.Tests.Harness;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class StoppingManagerSpecs
 {
     [Fact]

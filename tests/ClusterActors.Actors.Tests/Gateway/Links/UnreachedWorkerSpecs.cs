@@ -33,6 +33,8 @@ public sealed class UnreachedWorkerSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_client_that_avoids_an_unreachable_worker_gets_another_and_the_status_notes_the_problem()
     {
         using var asker = await FramePeer.OpenAsync(Port);

@@ -6,6 +6,8 @@ using ClusterActors.Protocol.Access;
 
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class WithdrawnSecretSpecs
 {
     [Fact]

@@ -137,6 +137,8 @@ public sealed class TokenClaimSpecs : IDisposable
     [InlineData("certificates")]
     [InlineData("x5c")]
     [InlineData("web keys")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task RSA_and_all_curves_verify_in_every_form(string form)
     {
         using var authority = new TestAuthority();

@@ -6,6 +6,8 @@ using ClusterActors.Gateway;
 namespace ClusterActors.Actors.Tests.Leadership.Registers;
 
 /// <summary>Whole nodes: a worker asks whoever holds authority, over its link.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
 {
     private readonly int[] _ports = [FreePort.Next(), FreePort.Next(), FreePort.Next()];
@@ -66,8 +68,6 @@ public sealed class RegistersOverSocketsSpecs : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_leader_that_is_also_a_worker_serves_its_own_requests_and_lists_the_live_workers()
     {
         using var peer = await FramePeer.OpenAsync(_ports[await HolderAsync()]);

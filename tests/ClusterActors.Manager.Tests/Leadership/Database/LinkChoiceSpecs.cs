@@ -57,6 +57,8 @@ public static class LinkChoiceSpecs
     [InlineData(3, 3, 4)]
     [InlineData(4, 4, 5)]
     [InlineData(5, 9, 5)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public static void When_the_oldest_nodes_die_the_others_dial_few_and_one_of_those_takes_over(int seed, int lost, int maxLinks)
     {
         var (fleet, nodes) = Settled(20, seed);

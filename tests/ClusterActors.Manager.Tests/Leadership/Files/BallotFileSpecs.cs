@@ -56,6 +56,8 @@ public sealed class BallotFileSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public void A_flipped_bit_in_any_byte_is_detected()
     {
         var whole = BallotJson.Write(BallotExamples.Ballot);

@@ -18,6 +18,8 @@ public sealed class InitCommandSpecs : IDisposable
     [InlineData("10.0.0.1 10.0.0.2:9292 node-3", "10.0.0.1:9292 10.0.0.2:9292 node-3:9292")]
     [InlineData("[fd00::1]:7000 [fd00::2]:7000 [fd00::3]:7000", "[fd00::1]:7000 [fd00::2]:7000 [fd00::3]:7000")]
     [InlineData("fd00::1", "[fd00::1]:9292")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_printed_commands_make_each_manager_a_voter_that_requires_the_secret_and_tokens(string given, string voters)
     {
         Assert.Equal(0, await _console.RunAsync(["init", Folder, .. given.Split(' ')]));

@@ -6,6 +6,8 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace ClusterActors.Node.Tests.Operator.Setup;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TokenCommandSpecs : IDisposable
 {
     private readonly ScratchFolder _scratch = new();

@@ -57,6 +57,8 @@ public sealed class EndTraceSpecs
 
     [Theory]
     [MemberData(nameof(Clients))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public Task Some_long_orders_of_all_events_end_as_recorded(bool isWebSocket, Dispatcher dispatcher) =>
         CompareAsync("some", isWebSocket, dispatcher, runs => runs.RunRandomOrdersAsync(300));
 

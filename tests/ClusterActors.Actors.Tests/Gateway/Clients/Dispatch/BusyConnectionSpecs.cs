@@ -65,6 +65,8 @@ public sealed class BusyConnectionSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(WaitingModes))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Read_ahead_is_bounded_and_loses_nothing(Mode mode)
     {
         const int Messages = 3000;

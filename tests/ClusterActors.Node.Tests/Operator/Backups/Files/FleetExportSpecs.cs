@@ -10,6 +10,8 @@ using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class FleetExportSpecs : IAsyncLifetime, IDisposable
 {
     private readonly ScratchFolder _folder = new();

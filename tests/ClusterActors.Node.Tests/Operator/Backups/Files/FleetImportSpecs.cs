@@ -299,6 +299,8 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Large_existing_values_are_confirmed_so_that_the_worker_keeps_answering()
     {
         var keys = Enumerable.Range(10, 20).Select(i => $"k{i}").ToArray();
