@@ -5,12 +5,12 @@ using Xunit.Abstractions;
 
 namespace ClusterActors.FleetTests.PostgreSql;
 
-/// <summary>Twenty instances in four processes, which get too little CPU to keep a leader.</summary>
-/// <remarks>Run it on two idle cores or more. On one, the fleet may not become healthy even before the starvation.</remarks>
+/// <summary>Sixteen instances in four processes, which get too little CPU to keep a leader.</summary>
+/// <remarks>Run it on two idle cores or more. Twenty instances can saturate two slow ones with their heartbeats, even before the starvation.</remarks>
 public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
-    private const int Instances = 20;
-    private const int InstancesPerProcess = 5;
+    private const int Instances = 16;
+    private const int InstancesPerProcess = 4;
     private const int Rooms = 60;
 
     // The processes run in turn. Each waits for longer than a lease, and the whole lasts until Akka's split-brain resolver may act.
@@ -32,7 +32,7 @@ public sealed class StarvedFleetSpecs(ITestOutputHelper output) : IAsyncLifetime
     private string _database = "";
 
     [SkippableFact]
-    public async Task A_fleet_of_twenty_that_has_lost_its_leader_for_lack_of_CPU_recovers_by_itself_within_30_seconds()
+    public async Task A_fleet_of_sixteen_that_has_lost_its_leader_for_lack_of_CPU_recovers_by_itself_within_30_seconds()
     {
         Requires.Linux("signals");
         await StartAsync();
