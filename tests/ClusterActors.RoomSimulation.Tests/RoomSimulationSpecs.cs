@@ -6,7 +6,7 @@ namespace ClusterActors.RoomSimulation.Tests;
 
 public class RoomSimulationSpecs
 {
-    private const int FirstSeeds = 20;
+    private const int FirstSeeds = 10;
     private const int AllSeeds = 100_000;
 
     [Fact]

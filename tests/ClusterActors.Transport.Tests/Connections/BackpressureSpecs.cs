@@ -24,6 +24,8 @@ public abstract class BackpressureSpecs(TestEngine engine) : TransportContract(e
     private protected override ConnectionSettings Settings { get; } = new() { OutputHighWater = HighWater, OutputLimit = 2 * HighWater };
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_peer_that_does_not_read_its_answers_is_not_read_and_loses_nothing()
     {
         var (peer, server) = await PairAsync(MeteredEcho, SmallReceiveBuffer);
@@ -42,6 +44,8 @@ public abstract class BackpressureSpecs(TestEngine engine) : TransportContract(e
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Reading_resumes_when_pending_output_drops_to_half_the_high_water_mark()
     {
         var (peer, server) = await PairAsync(MeteredEcho, SmallReceiveBuffer);

@@ -43,6 +43,8 @@ public abstract class SlowConsumerSpecs(TestEngine engine) : TransportContract(e
     [Theory]
     [InlineData(MoreThanBuffersHold)] // just within the limit
     [InlineData(3 * MoreThanBuffersHold)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_largest_message_does_not_count_against_those_after_it(int largest)
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);
@@ -56,6 +58,8 @@ public abstract class SlowConsumerSpecs(TestEngine engine) : TransportContract(e
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_single_message_above_the_limit_arrives_whole()
     {
         var (peer, server) = await PairAsync(Silent, SmallReceiveBuffer);

@@ -28,6 +28,8 @@ public abstract class TlsUnderPressureSpecs(TestEngine engine) : TlsContract(eng
     private protected override ConnectionSettings Settings { get; } = new() { OutputLimit = 64 * MiB, CloseTimeout = TimeSpan.FromSeconds(2) };
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Many_small_records_are_decrypted_in_bounded_batches()
     {
         const int records = 20_000;
@@ -85,6 +87,8 @@ public abstract class TlsUnderPressureSpecs(TestEngine engine) : TlsContract(eng
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_reset_by_the_peer_with_output_pending_breaks_the_connection()
     {
         var (peer, stream, server) = await SecureAsync(Record, receiveBuffer: 16 * 1024);
@@ -98,6 +102,8 @@ public abstract class TlsUnderPressureSpecs(TestEngine engine) : TlsContract(eng
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_TLS_outcome_is_still_available_after_the_connection_closes()
     {
         var (peer, stream, server) = await SecureAsync(Record);
