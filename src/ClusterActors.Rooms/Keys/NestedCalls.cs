@@ -110,7 +110,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<TReply>(cancellation);
         lock (_lock)
-            return _keys.Start(call.Room, call.Body, key => Start<TReply>(call, key, cancellation));
+            return _keys.Start(call.Room, call.Body, _journal, key => Start<TReply>(call, key, cancellation));
     }
 
     /// <summary>Reads the store without a room. A retry gets the recorded result as for a query, unless that was too large.</summary>
@@ -121,7 +121,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     public Task<T> LookUpAsync<T>(RoomKey subject, Func<Task<T>> read, Func<T, byte[]> write, Func<byte[], T> parse)
     {
         lock (_lock)
-            return _keys.Start(subject, body: null, key => RunAsync(_journal.Identify(subject, key).Entry));
+            return _keys.Start(subject, body: null, _journal, key => RunAsync(_journal.Identify(subject, key).Entry));
 
         async Task<T> RunAsync(JournalEntry entry)
         {

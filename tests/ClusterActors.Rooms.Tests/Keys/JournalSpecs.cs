@@ -124,6 +124,27 @@ public sealed class JournalSpecs : IAsyncLifetime
         Assert.Equal(("2", 2, kind == "call" ? 3 : 2), (await RetryAsync(order), _runs, await CountAsync("b")));
     }
 
+    [Theory]
+    [InlineData("no no no", "failure")]
+    [InlineData("yes no no", "crash")]
+    [InlineData("no yes no", "failure")]
+    [InlineData("no no yes", "crash")]
+    public async Task A_retry_gets_the_replies_to_equal_parallel_calls_although_some_were_refused(string replies, string interruption)
+    {
+        var unsent = new Queue<string>(replies.Split(' '));
+        var take = _rooms.Script.Step((_, _) => unsent.Dequeue() == "yes"
+            ? Task.FromResult("")
+            : throw new RoomException(RoomError.Refused, "Sold out.") { Code = "sold-out" });
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            var failures = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Record.ExceptionAsync(() => room.Other("b").CallAsync(take, cancel))));
+            await room.Other("c").CallAsync(Increment, cancel);
+            return Interrupt(interruption, room) + string.Join(' ', failures.Select(failure => failure is null ? "yes" : "no"));
+        });
+
+        Assert.Equal((replies, 2, 1), (await RetryAsync(order), _runs, await CountAsync("c")));
+    }
+
     [Fact]
     public async Task A_retry_gets_the_first_list_and_so_deletes_the_remaining_rooms()
     {
