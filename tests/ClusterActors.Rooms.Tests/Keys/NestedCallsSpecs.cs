@@ -21,7 +21,7 @@ public class NestedCallsSpecs
 
         foreach (var reply in replies)
         {
-            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), key =>
+            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), new Journal([]), key =>
             {
                 keys.Add(key);
                 return reply;
