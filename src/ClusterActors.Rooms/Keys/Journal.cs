@@ -22,6 +22,9 @@ internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply
 {
     public JournalAlias? Alias { get; init; }
 
+    /// <summary>When its reply has arrived; <see langword="null"/> if that was right after its start.</summary>
+    public JournalOverlap? Overlap { get; init; }
+
     /// <summary>About how many bytes it has in the store.</summary>
     public int Bytes => (Alias is null ? 32 : 64) + (Change?.Call.Length ?? 0) + (Reply?.Json.Length ?? 0) + (Reply?.Error?.Length ?? 0);
 }
@@ -88,17 +91,18 @@ internal sealed class Journal
     /// <returns>The key with the alias of the first try, and the call's entry without a change or a reply.</returns>
     public (CallKey Key, JournalEntry Entry) Identify(RoomKey target, CallKey key)
     {
-        var first = FirstTry(target, key);
+        var byKey = KeyHashes.InJournal(target, key.Id);
+        var own = key.Alias is { Id: var alias }
+            ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
+            : new JournalEntry(byKey, Change: null, Reply: null);
+        var first = _entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey)) ?? own;
         var id = NextTry(target, first.Id);
         return (key.WithAlias(first.Alias?.Id), new JournalEntry(id, Change: null, Reply: null) { Alias = id == first.Id ? first.Alias : null });
     }
 
-    /// <summary>Whether an earlier run has made the next equal call without trying a refused one again.</summary>
-    public bool WereParallel(RoomKey target, CallKey refused, CallKey next) =>
-        _lastTries.TryGetValue(FirstTry(target, refused).Id, out var last) && WasRefused(last)
-        && !_entries.ContainsKey(KeyHashes.InJournal(target, last)) && _entries.ContainsKey(FirstTry(target, next).Id);
-
     public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
+
+    public JournalOverlap? OverlapOf(UInt128 id) => _entries[id].Overlap;
 
     /// <summary>Returns the recorded reply that a call gets; <see langword="null"/> if the call must be sent.</summary>
     /// <remarks>A read or a refusal holds only while a change is still to be repeated. After that, nothing that has happened depends on it.</remarks>
@@ -162,24 +166,14 @@ internal sealed class Journal
             : [.. needed.Select(entry => _recent.Contains(entry.Id) ? entry with { Reply = null } : entry)];
     }
 
-    private JournalEntry FirstTry(RoomKey target, CallKey key)
-    {
-        var byKey = KeyHashes.InJournal(target, key.Id);
-        var own = key.Alias is { Id: var alias }
-            ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
-            : new JournalEntry(byKey, Change: null, Reply: null);
-        return _entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey)) ?? own;
-    }
-
     // A try after a refusal has the same key, but an entry of its own. A retry must get that refusal too, because the calls in between depend on it.
     private UInt128 NextTry(RoomKey target, UInt128 first)
     {
         if (!_lastTries.TryGetValue(first, out var last))
             return _lastTries[first] = first;
-        return _lastTries[first] = WasRefused(last) ? KeyHashes.InJournal(target, last) : last;
+        var wasRefused = _entries.GetValueOrDefault(last)?.Reply is { Status: not RoomStatus.Done };
+        return _lastTries[first] = wasRefused ? KeyHashes.InJournal(target, last) : last;
     }
-
-    private bool WasRefused(UInt128 id) => _entries.GetValueOrDefault(id)?.Reply is { Status: not RoomStatus.Done };
 
     private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);
 

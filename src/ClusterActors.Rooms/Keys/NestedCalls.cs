@@ -25,7 +25,7 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 /// <remarks>
 /// A call takes the first of these ways that applies (R20):
 /// <list type="number">
-/// <item>It gets its recorded reply.</item>
+/// <item>It gets its recorded reply, in the recorded order.</item>
 /// <item>A query is sent after the changes before it, and its reply is stored with the next change.</item>
 /// <item>A recorded change is sent again with its key, unless its target may have forgotten that.</item>
 /// <item>A new change is held until the run has repeated all recorded ones. It is then recorded, and leaves when that is durable.</item>
@@ -34,12 +34,15 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNeeded, IDeadLetterSuppression
 {
     /// <summary>One try of a call that is sent.</summary>
-    private sealed class Step(NestedCalls owner, JournalEntry entry, string call, JournalChange? earlier) : INestedCall
+    private sealed class Step(NestedCalls owner, JournalEntry entry, string call, JournalChange? earlier, int started) : INestedCall
     {
         /// <summary>Its entry, without a change or a reply.</summary>
         public JournalEntry Entry => entry;
 
         public string Call => call;
+
+        /// <inheritdoc cref="JournalOverlap.Started"/>
+        public int Started => started;
 
         /// <summary>The change of an earlier try, which may have happened unless this one only reads.</summary>
         public JournalChange? Earlier => earlier;
@@ -59,11 +62,15 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private const string Remedy = "A retry must make the same calls. Keep the time, new ids and state that changes out of their arguments and targets, "
         + "do not undo them, or use Send.";
 
+    // A retry may leave out a query that a recorded reply waits for.
+    private static readonly TimeSpan MaxReplayWait = TimeSpan.FromSeconds(1);
+
     private readonly Lock _lock = new();
     private readonly RoomContext _context;
     private readonly Action<NestedCalls> _requestSave;
     private readonly ReleasedKeys _released;
     private readonly NestedKeys _keys;
+    private readonly ReplyOrder _order = new();
     private readonly List<(RoomKey Target, UInt128 Id)> _lasting = [];
     private readonly List<Step> _held = [];
     private List<Step> _leaving = [];
@@ -110,7 +117,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<TReply>(cancellation);
         lock (_lock)
-            return _keys.Start(call.Room, call.Body, _journal, key => Start<TReply>(call, key, cancellation));
+            return _keys.Start(call.Room, call.Body, key => Start<TReply>(call, key, cancellation));
     }
 
     /// <summary>Reads the store without a room. A retry gets the recorded result as for a query, unless that was too large.</summary>
@@ -121,20 +128,21 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     public Task<T> LookUpAsync<T>(RoomKey subject, Func<Task<T>> read, Func<T, byte[]> write, Func<byte[], T> parse)
     {
         lock (_lock)
-            return _keys.Start(subject, body: null, _journal, key => RunAsync(_journal.Identify(subject, key).Entry));
+            return _keys.Start(subject, body: null, key => RunAsync(_journal.Identify(subject, key).Entry));
 
         async Task<T> RunAsync(JournalEntry entry)
         {
             var recorded = _journal.ReplyTo(entry.Id);
+            var started = _order.Start(entry.Id);
 
             // Nothing further must run under the lock.
-            await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+            await (recorded is null ? Task.CompletedTask : AwaitTurnAsync(entry.Id, started)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             if (recorded is not null)
                 return parse(recorded.Json);
             var result = await read().ConfigureAwait(false);
             var bytes = write(result);
             lock (_lock)
-                _journal.EndLookup(entry, bytes);
+                _journal.EndLookup(entry with { Overlap = _order.End(started) }, bytes);
             return result;
         }
     }
@@ -177,6 +185,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
                 _ = LeaveAsync(Task.CompletedTask, Task.FromCanceled(new CancellationToken(canceled: true)), [.. _held, .. _leaving]);
             _held.Clear();
             _leaving.Clear();
+            _order.GiveUp();
             (_isClosed, _journal) = (true, new Journal([]));
             return journal;
         }
@@ -229,7 +238,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         (key, var entry) = _journal.Identify(call.Room, key);
         var earlier = _journal.ChangeOf(entry.Id);
         var recorded = _journal.ReplyTo(entry.Id);
-        var step = new Step(this, entry, $"the call {call.Body.Name} to {call.Room}", earlier);
+        var step = new Step(this, entry, $"the call {call.Body.Name} to {call.Room}", earlier, _order.Start(entry.Id));
         if (recorded is null && earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null))
             return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
         _journal.Repeat(entry.Id);
@@ -237,7 +246,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             call = call with { Body = call.Body.In(WithKey(envelope, call.Room, key, isSent: recorded is null)) };
         Task<TReply> reply;
         if (recorded is not null)
-            reply = Replay<TReply>(call, recorded, mayHaveHappened: earlier is not null);
+            reply = ReplayAsync<TReply>(step, call, recorded);
         else if (_isClosed)
             reply = SendAsync<TReply>(call.IsQuery ? Run.EarlierSaves : _departures, step, call, cancellation);
         else
@@ -277,19 +286,31 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         };
     }
 
-    private Task<TReply> Replay<TReply>(OutgoingCall call, RoomReply recorded, bool mayHaveHappened)
+    private async Task<TReply> ReplayAsync<TReply>(Step step, OutgoingCall call, RoomReply recorded)
     {
+        await AwaitTurnAsync(step.Entry.Id, step.Started).ConfigureAwait(false);
         var failures = new CallFailures(call.Room, call.Body, new CallEffects(Outer: null, Command: null, call.IsQuery));
         if (recorded.Status != RoomStatus.Done)
-            return Task.FromException<TReply>(failures.OfRefusal(recorded, mayHaveHappened));
+            throw failures.OfRefusal(recorded, mayHaveHappened: step.Earlier is not null);
         try
         {
-            return Task.FromResult(PendingCall.ResultOf<TReply>(_context.Caller.Json, recorded));
+            return PendingCall.ResultOf<TReply>(_context.Caller.Json, recorded);
         }
         catch (Exception failure)
         {
-            return Task.FromException<TReply>(failures.OfUnreadableResult(failure));
+            throw failures.OfUnreadableResult(failure);
         }
+    }
+
+    private async Task AwaitTurnAsync(UInt128 id, int started)
+    {
+        var turn = _order.Replay(started, _journal.OverlapOf(id));
+        await _context.Clock.WaitAsync(turn, MaxReplayWait).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (turn.IsCompleted)
+            return;
+        lock (_lock)
+            _order.GiveUp();
+        await turn.ConfigureAwait(false);
     }
 
     /// <summary>Returns when a query may leave, so that it overtakes no recorded change.</summary>
@@ -389,7 +410,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             // Any other failure may be over in a retry.
             var outcome = reply is not null && (reply.Status == RoomStatus.Done || CallFailures.IsRefusal(reply)) ? reply : null;
             var change = mayHaveEffects ? _journal.ChangeOf(step.Entry.Id) : reply is { HasOnlyRead: true } ? null : step.Earlier;
-            _journal.End(step.Entry with { Change = change, Reply = outcome });
+            _journal.End(step.Entry with { Change = change, Reply = outcome, Overlap = outcome is null ? null : _order.End(step.Started) });
             _mayHaveEffects = _journal.MayHaveEffects;
         }
     }

@@ -36,9 +36,8 @@ internal sealed class NestedKeys
     /// <summary>Starts the next request with its key.</summary>
     /// <param name="target">Its room.</param>
     /// <param name="body">A call or a deletion; <see langword="null"/> for a read of the store.</param>
-    /// <param name="journal">What the earlier runs have left.</param>
     /// <param name="start">Gets the key.</param>
-    public Task<TReply> Start<TReply>(RoomKey target, RequestBody? body, Journal journal, Func<CallKey, Task<TReply>> start)
+    public Task<TReply> Start<TReply>(RoomKey target, RequestBody? body, Func<CallKey, Task<TReply>> start)
     {
         var caller = body?.Caller ?? Caller.None;
         var (fingerprint, values) = body is HandlerRequest { Call: var call }
@@ -54,32 +53,17 @@ internal sealed class NestedKeys
         var same = body is HandlerRequest request && KeyHashes.FingerprintWithNulls(request.Call) is { } exact
             ? alike with { Fingerprint = exact ^ given }
             : alike;
-        var next = (Earlier: _counts.GetValueOrDefault(alike), ByValue: _counts.GetValueOrDefault(sameValues));
         var earlier = CountEarlier(alike, same);
         var earlierByValue = values is null ? earlier : CountEarlier(sameValues, sameValues);
-
-        // A replayed refusal arrives before the next call starts, also if an earlier run has started both in parallel.
-        if (journal.IsOfRetry && (earlier, earlierByValue) != next
-            && journal.WereParallel(target, KeyOf(earlier, earlierByValue), KeyOf(next.Earlier, next.ByValue)))
-        {
-            (earlier, earlierByValue) = next;
-            (_counts[alike], _counts[sameValues]) = (earlier + 1, earlierByValue + 1);
-        }
-
-        var reply = start(KeyOf(earlier, earlierByValue));
+        var key = KeyHashes.Nested(_outer, _room, caller, alike.Fingerprint, earlier);
+        if (values is not null || KeyHashes.MayVary(_outer))
+            key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, caller, sameValues.Fingerprint, earlierByValue));
+        var reply = start(key);
         _last[same] = (earlier, reply);
         if (values is not null)
             _last[sameValues] = (earlierByValue, reply);
         _replies.Add(reply);
         return reply;
-
-        CallKey KeyOf(int count, int countByValue)
-        {
-            var key = KeyHashes.Nested(_outer, _room, caller, alike.Fingerprint, count);
-            return values is not null || KeyHashes.MayVary(_outer)
-                ? key.WithAlias(KeyHashes.NestedAlias(_outer, _room, caller, sameValues.Fingerprint, countByValue))
-                : key;
-        }
     }
 
     // The same call after a failure is another try, and gets the same key.

@@ -11,7 +11,7 @@ namespace ClusterActors.Rooms.Keys;
 /// parts apart. The ids of the parts and their content are part of the stored format:
 /// <code>
 /// part:  format 1, round, entries
-/// entry: id, fields, [id by key, alias], [call, sent at, delay], [result], [error type, reason]
+/// entry: id, fields, [id by key, alias], [started, ended], [call, sent at, delay], [result], [error type, reason]
 /// </code>
 /// </remarks>
 /// <param name="place">The result of <see cref="PlaceOf(RoomRequest)"/>.</param>
@@ -26,6 +26,7 @@ internal sealed class StoredJournal(UInt128 place)
         Refusal = 4,
         Denial = 8,
         Alias = 16,
+        Overlap = 32,
     }
 
     private const byte Format = 1;
@@ -123,11 +124,18 @@ internal sealed class StoredJournal(UInt128 place)
             _ => Fields.Refusal | (reply.IsDenial ? Fields.Denial : Fields.None),
         };
         writer.WriteUInt128(id);
-        writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change) | (entry.Alias is null ? Fields.None : Fields.Alias)));
+        var optional = (entry.Alias is null ? Fields.None : Fields.Alias) | (entry.Overlap is null ? Fields.None : Fields.Overlap);
+        writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change) | optional));
         if (entry.Alias is { } alias)
         {
             writer.WriteUInt128(alias.ByKey);
             writer.WriteUInt128(alias.Id);
+        }
+
+        if (entry.Overlap is { } overlap)
+        {
+            writer.Write7BitEncodedInt(overlap.Started);
+            writer.Write7BitEncodedInt(overlap.Ended);
         }
 
         if (change is not null)
@@ -153,10 +161,11 @@ internal sealed class StoredJournal(UInt128 place)
         var id = reader.ReadUInt128();
         var fields = (Fields)reader.ReadByte();
         var alias = fields.HasFlag(Fields.Alias) ? new JournalAlias(reader.ReadUInt128(), reader.ReadUInt128()) : null;
+        var overlap = fields.HasFlag(Fields.Overlap) ? new JournalOverlap(reader.Read7BitEncodedInt(), reader.Read7BitEncodedInt()) : null;
         var change = fields.HasFlag(Fields.Change)
             ? new JournalChange(reader.ReadString(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64())
             : null;
-        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias };
+        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias, Overlap = overlap };
         if (fields.HasFlag(Fields.Result))
             return entry with { Reply = new RoomReply(Id: default, RoomStatus.Done, reader.ReadBlock()) };
         var refusal = fields.HasFlag(Fields.Refusal)

@@ -145,6 +145,53 @@ public sealed class JournalSpecs : IAsyncLifetime
         Assert.Equal((replies, 2, 1), (await RetryAsync(order), _runs, await CountAsync("c")));
     }
 
+    [Theory]
+    [InlineData("failure")]
+    [InlineData("crash")]
+    public async Task In_a_retry_one_branch_does_not_take_the_reply_to_an_equal_call_of_another(string interruption)
+    {
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            var counter = room.Other("b");
+            var twice = DrawTwiceAsync();
+            var once = await counter.CallAsync(Increment, cancel);
+            return $"{await twice} {once}{Interrupt(interruption, room)}";
+
+            async Task<string> DrawTwiceAsync() => $"{await counter.CallAsync(Increment, cancel)} {await counter.CallAsync(Increment, cancel)}";
+        });
+
+        Assert.Equal(("1 3 2", 2, 3), (await RetryAsync(order), _runs, await CountAsync("b")));
+    }
+
+    [Theory]
+    [InlineData("before")]
+    [InlineData("beside")]
+    public async Task A_retry_can_leave_out_a_query_before_or_beside_parallel_calls(string place)
+    {
+        Task? cached = null;
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            if (place == "before")
+                await ReadOnceAsync();
+            await Task.WhenAll(room.Other("b").CallAsync(Increment, cancel), room.Other("b").CallAsync(Increment, cancel), ReadOnceAsync());
+            return Interrupt("failure", room);
+
+            Task ReadOnceAsync() => cached ??= room.Other("c").CallAsync(_balance, cancel);
+        });
+
+        var retry = RetryAsync(order);
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                if (place == "beside" && _runs == 1)
+                    _clock.Advance(TimeSpan.FromMilliseconds(100));
+                return retry.IsCompleted;
+            },
+            "the retry ends");
+
+        Assert.Equal(("", 2, 2), (await retry, _runs, await CountAsync("b")));
+    }
+
     [Fact]
     public async Task A_retry_gets_the_first_list_and_so_deletes_the_remaining_rooms()
     {
