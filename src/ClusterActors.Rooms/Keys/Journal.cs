@@ -22,6 +22,9 @@ internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply
 {
     public JournalAlias? Alias { get; init; }
 
+    /// <summary>Whether an equal call has come first, so that its key depends on the order of their starts.</summary>
+    public bool FollowsEqual { get; init; }
+
     /// <summary>When its reply has arrived; <see langword="null"/> if that was right after its start.</summary>
     public JournalOverlap? Overlap { get; init; }
 
@@ -50,6 +53,7 @@ internal sealed class Journal
 
     // The outcomes since the last change. They must be stored only if another change follows, which may depend on them.
     private readonly HashSet<UInt128> _recent = [];
+    private readonly bool _isOrdered;
     private List<JournalEntry> _unsaved = [];
     private long _bytes;
     private long _lookupBytes;
@@ -64,6 +68,7 @@ internal sealed class Journal
             _bytes += entry.Bytes;
         }
 
+        _isOrdered = _entries.Values.Any(entry => entry is { FollowsEqual: true, Reply: null or { Status: RoomStatus.Done } });
         foreach (var entry in _entries.Values.Where(entry => entry.Change is not null))
         {
             _unrepeated.Add(entry.Id);
@@ -102,7 +107,8 @@ internal sealed class Journal
 
     public JournalChange? ChangeOf(UInt128 id) => _entries.GetValueOrDefault(id)?.Change;
 
-    public JournalOverlap? OverlapOf(UInt128 id) => _entries[id].Overlap;
+    /// <summary>Returns what a recorded reply must wait for. That is nothing unless a call has followed an equal one and was not refused.</summary>
+    public JournalOverlap? OverlapOf(UInt128 id) => _isOrdered ? _entries[id].Overlap : null;
 
     /// <summary>Returns the recorded reply that a call gets; <see langword="null"/> if the call must be sent.</summary>
     /// <remarks>A read or a refusal holds only while a change is still to be repeated. After that, nothing that has happened depends on it.</remarks>
@@ -171,8 +177,12 @@ internal sealed class Journal
     {
         if (!_lastTries.TryGetValue(first, out var last))
             return _lastTries[first] = first;
-        var wasRefused = _entries.GetValueOrDefault(last)?.Reply is { Status: not RoomStatus.Done };
-        return _lastTries[first] = wasRefused ? KeyHashes.InJournal(target, last) : last;
+        if (_entries.GetValueOrDefault(last)?.Reply is not { Status: not RoomStatus.Done })
+            return last;
+
+        // After an immediate refusal, an equal parallel call looks like another try. It has no such entry, and gets the same refusal.
+        var next = KeyHashes.InJournal(target, last);
+        return _lastTries[first] = _isOrdered || _unrepeated.Count == 0 || _entries.ContainsKey(next) ? next : last;
     }
 
     private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);

@@ -25,7 +25,7 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 /// <remarks>
 /// A call takes the first of these ways that applies (R20):
 /// <list type="number">
-/// <item>It gets its recorded reply, in the recorded order.</item>
+/// <item>It gets its recorded reply.</item>
 /// <item>A query is sent after the changes before it, and its reply is stored with the next change.</item>
 /// <item>A recorded change is sent again with its key, unless its target may have forgotten that.</item>
 /// <item>A new change is held until the run has repeated all recorded ones. It is then recorded, and leaves when that is durable.</item>
@@ -117,7 +117,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         if (cancellation.IsCancellationRequested)
             return Task.FromCanceled<TReply>(cancellation);
         lock (_lock)
-            return _keys.Start(call.Room, call.Body, key => Start<TReply>(call, key, cancellation));
+            return _keys.Start(call.Room, call.Body, (key, followsEqual) => Start<TReply>(call, key, followsEqual, cancellation));
     }
 
     /// <summary>Reads the store without a room. A retry gets the recorded result as for a query, unless that was too large.</summary>
@@ -128,7 +128,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     public Task<T> LookUpAsync<T>(RoomKey subject, Func<Task<T>> read, Func<T, byte[]> write, Func<byte[], T> parse)
     {
         lock (_lock)
-            return _keys.Start(subject, body: null, key => RunAsync(_journal.Identify(subject, key).Entry));
+            return _keys.Start(subject, body: null, (key, _) => RunAsync(_journal.Identify(subject, key).Entry));
 
         async Task<T> RunAsync(JournalEntry entry)
         {
@@ -233,12 +233,13 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         await ready.ConfigureAwait(false);
     }
 
-    private Task<TReply> Start<TReply>(OutgoingCall call, CallKey key, CancellationToken cancellation)
+    private Task<TReply> Start<TReply>(OutgoingCall call, CallKey key, bool followsEqual, CancellationToken cancellation)
     {
         (key, var entry) = _journal.Identify(call.Room, key);
         var earlier = _journal.ChangeOf(entry.Id);
         var recorded = _journal.ReplyTo(entry.Id);
-        var step = new Step(this, entry, $"the call {call.Body.Name} to {call.Room}", earlier, _order.Start(entry.Id));
+        var name = $"the call {call.Body.Name} to {call.Room}";
+        var step = new Step(this, entry with { FollowsEqual = followsEqual }, name, earlier, _order.Start(entry.Id));
         if (recorded is null && earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null))
             return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
         _journal.Repeat(entry.Id);

@@ -36,8 +36,8 @@ internal sealed class NestedKeys
     /// <summary>Starts the next request with its key.</summary>
     /// <param name="target">Its room.</param>
     /// <param name="body">A call or a deletion; <see langword="null"/> for a read of the store.</param>
-    /// <param name="start">Gets the key.</param>
-    public Task<TReply> Start<TReply>(RoomKey target, RequestBody? body, Func<CallKey, Task<TReply>> start)
+    /// <param name="start">Gets the key, and whether an equal call of this run has another one.</param>
+    public Task<TReply> Start<TReply>(RoomKey target, RequestBody? body, Func<CallKey, bool, Task<TReply>> start)
     {
         var caller = body?.Caller ?? Caller.None;
         var (fingerprint, values) = body is HandlerRequest { Call: var call }
@@ -58,7 +58,7 @@ internal sealed class NestedKeys
         var key = KeyHashes.Nested(_outer, _room, caller, alike.Fingerprint, earlier);
         if (values is not null || KeyHashes.MayVary(_outer))
             key = key.WithAlias(KeyHashes.NestedAlias(_outer, _room, caller, sameValues.Fingerprint, earlierByValue));
-        var reply = start(key);
+        var reply = start(key, earlier + earlierByValue > 0);
         _last[same] = (earlier, reply);
         if (values is not null)
             _last[sameValues] = (earlierByValue, reply);

@@ -27,6 +27,7 @@ internal sealed class StoredJournal(UInt128 place)
         Denial = 8,
         Alias = 16,
         Overlap = 32,
+        FollowsEqual = 64,
     }
 
     private const byte Format = 1;
@@ -124,7 +125,8 @@ internal sealed class StoredJournal(UInt128 place)
             _ => Fields.Refusal | (reply.IsDenial ? Fields.Denial : Fields.None),
         };
         writer.WriteUInt128(id);
-        var optional = (entry.Alias is null ? Fields.None : Fields.Alias) | (entry.Overlap is null ? Fields.None : Fields.Overlap);
+        var optional = (entry.Alias is null ? Fields.None : Fields.Alias) | (entry.Overlap is null ? Fields.None : Fields.Overlap)
+            | (entry.FollowsEqual ? Fields.FollowsEqual : Fields.None);
         writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change) | optional));
         if (entry.Alias is { } alias)
         {
@@ -165,7 +167,7 @@ internal sealed class StoredJournal(UInt128 place)
         var change = fields.HasFlag(Fields.Change)
             ? new JournalChange(reader.ReadString(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64())
             : null;
-        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias, Overlap = overlap };
+        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias, Overlap = overlap, FollowsEqual = fields.HasFlag(Fields.FollowsEqual) };
         if (fields.HasFlag(Fields.Result))
             return entry with { Reply = new RoomReply(Id: default, RoomStatus.Done, reader.ReadBlock()) };
         var refusal = fields.HasFlag(Fields.Refusal)

@@ -193,6 +193,20 @@ public sealed class JournalSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_recorded_replies_to_different_parallel_calls_are_immediate()
+    {
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            var first = room.Other("b").CallAsync(Increment, cancel);
+            var isImmediate = first.IsCompleted;
+            await Task.WhenAll(first, room.Other("c").CallAsync(Increment, cancel));
+            return $"{Interrupt("failure", room)}{isImmediate}";
+        });
+
+        Assert.Equal(("True", 2), (await RetryAsync(order), _runs));
+    }
+
+    [Fact]
     public async Task A_retry_gets_the_first_list_and_so_deletes_the_remaining_rooms()
     {
         await Task.WhenAll(_rooms["t/1"].CallAsync(Increment), _rooms["t/2"].CallAsync(Increment));

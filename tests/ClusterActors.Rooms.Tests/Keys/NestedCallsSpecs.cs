@@ -21,7 +21,7 @@ public class NestedCallsSpecs
 
         foreach (var reply in replies)
         {
-            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), key =>
+            _ = nested.Start(Target, Call(new Envelope(Caller.Server, IsRequired: false)), (key, _) =>
             {
                 keys.Add(key);
                 return reply;
@@ -63,7 +63,7 @@ public class NestedCallsSpecs
 
     [Theory]
     [InlineData("03")]
-    [InlineData("23" + "01" + "04")]
+    [InlineData("63" + "01" + "04")]
     [InlineData("13" + "0000000000000000" + "0800000000000000" + "0000000000000000" + "0900000000000000")]
     public void A_stored_journal_never_changes_its_form(string fields)
     {
