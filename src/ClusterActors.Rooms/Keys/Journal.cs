@@ -15,7 +15,7 @@ internal sealed record JournalChange(string Call, long SentAt, long Delay);
 internal sealed record JournalAlias(UInt128 ByKey, UInt128 Id);
 
 /// <summary>What is known of one nested call. A later entry with the same id replaces it.</summary>
-/// <param name="Id">A hash of the target, and of the call's alias or else its key. After a refusal, it is a hash of the refused try's id.</param>
+/// <param name="Id">A hash of the target, and of the call's alias or else its key. After a refusal, it is the refused try's id plus 1.</param>
 /// <param name="Change"><see langword="null"/> if the call has certainly changed nothing.</param>
 /// <param name="Reply">Its result or its refusal; <see langword="null"/> if it has neither.</param>
 internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply? Reply)
@@ -101,7 +101,7 @@ internal sealed class Journal
             ? new JournalEntry(KeyHashes.InJournal(target, alias), Change: null, Reply: null) { Alias = new JournalAlias(byKey, alias) }
             : new JournalEntry(byKey, Change: null, Reply: null);
         var first = _entries.GetValueOrDefault(own.Id) ?? _entries.GetValueOrDefault(_idsByKey.GetValueOrDefault(byKey, byKey)) ?? own;
-        var id = NextTry(target, first.Id);
+        var id = NextTry(first.Id);
         return (key.WithAlias(first.Alias?.Id), new JournalEntry(id, Change: null, Reply: null) { Alias = id == first.Id ? first.Alias : null });
     }
 
@@ -164,7 +164,7 @@ internal sealed class Journal
     /// <summary>Returns all that a retry needs, once this run has ended. That is nothing if no room has changed.</summary>
     public List<JournalEntry> Summarize()
     {
-        var needed = _entries.Values.Where(entry => MayHaveEffects && (entry.Change is not null || (entry.Reply is not null && PrecedesChange(entry.Id))));
+        var needed = _entries.Values.Where(_ => MayHaveEffects).Select(KeptOf).OfType<JournalEntry>();
 
         // The targets still have the replies that do not fit.
         return needed.Sum(entry => (long)entry.Bytes) <= MaxBytes
@@ -173,7 +173,7 @@ internal sealed class Journal
     }
 
     // A try after a refusal has the same key, but an entry of its own. A retry must get that refusal too, because the calls in between depend on it.
-    private UInt128 NextTry(RoomKey target, UInt128 first)
+    private UInt128 NextTry(UInt128 first)
     {
         if (!_lastTries.TryGetValue(first, out var last))
             return _lastTries[first] = first;
@@ -181,8 +181,15 @@ internal sealed class Journal
             return last;
 
         // After an immediate refusal, an equal parallel call looks like another try. It has no such entry, and gets the same refusal.
-        var next = KeyHashes.InJournal(target, last);
-        return _lastTries[first] = _isOrdered || _unrepeated.Count == 0 || _entries.ContainsKey(next) ? next : last;
+        return _lastTries[first] = _unrepeated.Count == 0 || _entries.ContainsKey(last + 1) ? last + 1 : last;
+    }
+
+    // A try after a refusal leaves at least an empty entry, so that a retry sends it and does not get that refusal again.
+    private JournalEntry? KeptOf(JournalEntry entry)
+    {
+        if (entry.Change is not null || (entry.Reply is not null && PrecedesChange(entry.Id)))
+            return entry;
+        return _entries.ContainsKey(entry.Id - 1) ? new JournalEntry(entry.Id, Change: null, Reply: null) : null;
     }
 
     private bool PrecedesChange(UInt128 id) => !_recent.Contains(id) || _earlier.Contains(id);

@@ -207,6 +207,29 @@ public sealed class JournalSpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_retry_sends_the_last_refused_try_again_although_a_parallel_change_is_still_to_be_repeated()
+    {
+        var tries = 0;
+        var take = _rooms.Script.Step((stock, _) => ++tries <= 2 ? throw new RoomException(RoomError.Refused, "Busy.") : Task.FromResult($"{stock.Add()}"));
+        var order = _rooms.Script.Step(async (room, cancel) =>
+        {
+            _runs++;
+            await Task.WhenAll(TakeAsync(), room.Other("c").CallAsync(Increment, cancel));
+            return "";
+
+            async Task TakeAsync()
+            {
+                if (await Record.ExceptionAsync(() => room.Other("b").CallAsync(take, cancel)) is not null)
+                    await room.Other("b").CallAsync(take, cancel);
+            }
+        });
+
+        await RetryAsync(order);
+
+        Assert.Equal((2, 1, 1), (_runs, await CountAsync("b"), await CountAsync("c")));
+    }
+
+    [Fact]
     public async Task A_retry_gets_the_first_list_and_so_deletes_the_remaining_rooms()
     {
         await Task.WhenAll(_rooms["t/1"].CallAsync(Increment), _rooms["t/2"].CallAsync(Increment));
