@@ -134,12 +134,12 @@ public sealed class JournalSpecs : IAsyncLifetime
         var unsent = new Queue<string>(replies.Split(' '));
         var take = _rooms.Script.Step((_, _) => unsent.Dequeue() == "yes"
             ? Task.FromResult("")
-            : throw new RoomException(RoomError.Refused, "Sold out.") { Code = "sold-out" });
+            : throw new RoomException(RoomError.Refused, "no"));
         var order = _rooms.Script.Step(async (room, cancel) =>
         {
             var failures = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Record.ExceptionAsync(() => room.Other("b").CallAsync(take, cancel))));
             await room.Other("c").CallAsync(Increment, cancel);
-            return Interrupt(interruption, room) + string.Join(' ', failures.Select(failure => failure is null ? "yes" : "no"));
+            return Interrupt(interruption, room) + string.Join(' ', failures.Select(failure => failure?.Message ?? "yes"));
         });
 
         Assert.Equal((replies, 2, 1), (await RetryAsync(order), _runs, await CountAsync("c")));
