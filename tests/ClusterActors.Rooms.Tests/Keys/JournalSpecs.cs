@@ -150,14 +150,21 @@ public sealed class JournalSpecs : IAsyncLifetime
     [InlineData("crash")]
     public async Task In_a_retry_one_branch_does_not_take_the_reply_to_an_equal_call_of_another(string interruption)
     {
+        // Otherwise the first run could get its first reply before the second branch starts.
+        var haveStarted = RoomHarness.Gate();
+        var draw = _rooms.Script.Step(async (counter, _) =>
+        {
+            await haveStarted.Task;
+            return $"{counter.Add()}";
+        });
         var order = _rooms.Script.Step(async (room, cancel) =>
         {
             var counter = room.Other("b");
-            var twice = DrawTwiceAsync();
-            var once = await counter.CallAsync(Increment, cancel);
-            return $"{await twice} {once}{Interrupt(interruption, room)}";
+            var (twice, once) = (DrawTwiceAsync(), counter.CallAsync(draw, cancel));
+            haveStarted.TrySetResult();
+            return $"{await twice} {await once}{Interrupt(interruption, room)}";
 
-            async Task<string> DrawTwiceAsync() => $"{await counter.CallAsync(Increment, cancel)} {await counter.CallAsync(Increment, cancel)}";
+            async Task<string> DrawTwiceAsync() => $"{await counter.CallAsync(draw, cancel)} {await counter.CallAsync(draw, cancel)}";
         });
 
         Assert.Equal(("1 3 2", 2, 3), (await RetryAsync(order), _runs, await CountAsync("b")));
