@@ -25,6 +25,9 @@ internal sealed record JournalEntry(UInt128 Id, JournalChange? Change, RoomReply
     /// <summary>Whether an equal call has come first, so that its key depends on the order of their starts.</summary>
     public bool FollowsEqual { get; init; }
 
+    /// <summary>Whether its refusal may have ended a run, so that a retry sends it again if the recorded changes do not depend on it.</summary>
+    public bool IsReopened { get; init; }
+
     /// <summary>When its reply has arrived; <see langword="null"/> if that was right after its start.</summary>
     public JournalOverlap? Overlap { get; init; }
 
@@ -118,6 +121,16 @@ internal sealed class Journal
         { Reply: { } reply } when _unrepeated.Count > (_unrepeated.Contains(id) ? 1 : 0) => reply,
         _ => null,
     };
+
+    public bool IsReopened(UInt128 id) => _entries[id].IsReopened;
+
+    /// <summary>Notes that this run has failed with a refusal. That can be the last one of any call, as after <see cref="Task.WhenAll(Task[])"/>.</summary>
+    public void ReopenRefusals()
+    {
+        var refused = _entries.Values.Where(entry => entry is { IsReopened: false, Reply.Status: not RoomStatus.Done } && !_entries.ContainsKey(entry.Id + 1));
+        foreach (var entry in refused.Where(entry => KeptOf(entry) == entry).ToList())
+            (_entries[entry.Id], HasNews) = (entry with { IsReopened = true }, true);
+    }
 
     /// <summary>Notes that this run has made a call.</summary>
     public void Repeat(UInt128 id) => _unrepeated.Remove(id);

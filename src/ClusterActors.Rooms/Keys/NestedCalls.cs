@@ -25,6 +25,7 @@ internal sealed record OuterRun(RoomKey Room, CallKey Key, bool IsOfAlarm, bool 
 /// <remarks>
 /// A call takes the first of these ways that applies (R20):
 /// <list type="number">
+/// <item>A refusal that may have ended an earlier run is held like a new change. The call gets that refusal if its hold expires.</item>
 /// <item>It gets its recorded reply.</item>
 /// <item>A query is sent after the changes before it, and its reply is stored with the next change.</item>
 /// <item>A recorded change is sent again with its key, unless its target may have forgotten that.</item>
@@ -50,6 +51,11 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         /// <summary>Completes when the call may leave. Its continuation runs inline, so that calls leave in their order.</summary>
         public TaskCompletionSource MayLeave { get; } = new();
 
+        public bool IsQuery { get; init; }
+
+        /// <summary>The recorded refusal that it gets if its hold expires.</summary>
+        public RoomException? Refusal { get; set; }
+
         /// <summary>Why it must not leave.</summary>
         public RoomException? Failure { get; set; }
 
@@ -58,6 +64,9 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
 
     // A held call waits this many milliseconds, and twice as long as an earlier run has needed for its changes. The room is busy meanwhile.
     private const long MinHoldTime = 5000;
+
+    // The same for a refused call. It is shorter, because each retry of a run that has reacted to the refusal waits for it in vain.
+    private const long MinRefusalHoldTime = 1000;
 
     private const string Remedy = "A retry must make the same calls. Keep the time, new ids and state that changes out of their arguments and targets, "
         + "do not undo them, or use Send.";
@@ -214,6 +223,11 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private static RoomException Diverged(string problem) =>
         new(RoomError.Failed, problem) { MayHaveHappened = true, ExceptionType = RoomReply.DivergedType };
 
+    private static CallFailures FailuresOf(OutgoingCall call) => new(call.Room, call.Body, new CallEffects(Outer: null, Command: null, call.IsQuery));
+
+    private static RoomException RefusalOf(Step step, OutgoingCall call, RoomReply recorded) =>
+        FailuresOf(call).OfRefusal(recorded, mayHaveHappened: step.Earlier is not null);
+
     /// <summary>Lets calls leave in their order after a write, or fails them. The result is cancelled if any write so far has failed.</summary>
     private static async Task LeaveAsync(Task earlier, Task durable, List<Step> steps)
     {
@@ -239,9 +253,17 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         var earlier = _journal.ChangeOf(entry.Id);
         var recorded = _journal.ReplyTo(entry.Id);
         var name = $"the call {call.Body.Name} to {call.Room}";
-        var step = new Step(this, entry with { FollowsEqual = followsEqual }, name, earlier, _order.Start(entry.Id));
-        if (recorded is null && earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null))
+        var step = new Step(this, entry with { FollowsEqual = followsEqual }, name, earlier, _order.Start(entry.Id)) { IsQuery = call.IsQuery };
+        var mayBeForgotten = earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null);
+        if (recorded is null && mayBeForgotten)
             return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
+        if (recorded is not null && !mayBeForgotten && _journal.IsReopened(entry.Id))
+        {
+            // The replies after it must not wait for it.
+            _ = _order.Replay(step.Started, _journal.OverlapOf(entry.Id));
+            (step.Refusal, recorded) = (RefusalOf(step, call, recorded), null);
+        }
+
         _journal.Repeat(entry.Id);
         if (!call.IsQuery && call.Body.Envelope is { Key: null } envelope)
             call = call with { Body = call.Body.In(WithKey(envelope, call.Room, key, isSent: recorded is null)) };
@@ -251,7 +273,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         else if (_isClosed)
             reply = SendAsync<TReply>(call.IsQuery ? Run.EarlierSaves : _departures, step, call, cancellation);
         else
-            reply = SendAsync<TReply>(call.IsQuery ? Follow(step) : Admit(step), step, call, cancellation);
+            reply = SendAsync<TReply>(step.Refusal is not null ? Hold(step) : call.IsQuery ? Follow(step) : Admit(step), step, call, cancellation);
         if (_held.Count > 0 && _journal.Unrepeated is null)
         {
             _held.ForEach(Record);
@@ -290,16 +312,15 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private async Task<TReply> ReplayAsync<TReply>(Step step, OutgoingCall call, RoomReply recorded)
     {
         await AwaitTurnAsync(step.Entry.Id, step.Started).ConfigureAwait(false);
-        var failures = new CallFailures(call.Room, call.Body, new CallEffects(Outer: null, Command: null, call.IsQuery));
         if (recorded.Status != RoomStatus.Done)
-            throw failures.OfRefusal(recorded, mayHaveHappened: step.Earlier is not null);
+            throw RefusalOf(step, call, recorded);
         try
         {
             return PendingCall.ResultOf<TReply>(_context.Caller.Json, recorded);
         }
         catch (Exception failure)
         {
-            throw failures.OfUnreadableResult(failure);
+            throw FailuresOf(call).OfUnreadableResult(failure);
         }
     }
 
@@ -326,24 +347,25 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     /// <summary>Records a change or holds it, and returns when it may leave.</summary>
     private Task Admit(Step step)
     {
-        if (step.Earlier is not null || _journal.Unrepeated is null)
-        {
-            Record(step);
-        }
-        else
-        {
-            // A loop can catch the failure of each held call. Its waits must leave it time to end.
-            var time = Math.Min((Run.Deadline - _context.Clock.Now) * 3 / 4, MinHoldTime + (2 * _journal.LongestDelay));
-            _held.Add(step);
-            _ = ExpireAsync(step, Math.Max(time >> (3 * Math.Min(_expiredHolds, 10)), 1));
-        }
+        if (step.Earlier is null && _journal.Unrepeated is not null)
+            return Hold(step);
+        Record(step);
+        return step.MayLeave.Task;
+    }
 
+    private Task Hold(Step step)
+    {
+        // A loop can catch the failure of each held call. Its waits must leave it time to end.
+        var least = step.Refusal is null ? MinHoldTime : MinRefusalHoldTime;
+        var time = Math.Min((Run.Deadline - _context.Clock.Now) * 3 / 4, least + (2 * _journal.LongestDelay));
+        _held.Add(step);
+        _ = ExpireAsync(step, Math.Max(time >> (3 * Math.Min(_expiredHolds, 10)), 1));
         return step.MayLeave.Task;
     }
 
     private void Record(Step step)
     {
-        if (step.Earlier is null)
+        if (step is { Earlier: null, IsQuery: false })
             step.Failure = TryBegin(step);
         _mayHaveEffects = _journal.MayHaveEffects;
         _leaving.Add(step);
@@ -379,7 +401,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         {
             if (!_held.Remove(step))
                 return;
-            step.Failure = FailureOfHeld(step);
+            step.Failure = step.Refusal ?? FailureOfHeld(step);
             _expiredHolds++;
         }
 
@@ -392,7 +414,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         {
             await mayLeave.WaitAsync(cancellation).ConfigureAwait(false);
         }
-        catch (Exception)
+        catch (Exception failure) when (failure != step.Refusal)
         {
             End(step, reply: null, mayHaveEffects: false);
             throw;

@@ -28,6 +28,7 @@ internal sealed class StoredJournal(UInt128 place)
         Alias = 16,
         Overlap = 32,
         FollowsEqual = 64,
+        Reopened = 128,
     }
 
     private const byte Format = 1;
@@ -126,7 +127,7 @@ internal sealed class StoredJournal(UInt128 place)
         };
         writer.WriteUInt128(id);
         var optional = (entry.Alias is null ? Fields.None : Fields.Alias) | (entry.Overlap is null ? Fields.None : Fields.Overlap)
-            | (entry.FollowsEqual ? Fields.FollowsEqual : Fields.None);
+            | (entry.FollowsEqual ? Fields.FollowsEqual : Fields.None) | (entry.IsReopened ? Fields.Reopened : Fields.None);
         writer.Write((byte)(outcome | (change is null ? Fields.None : Fields.Change) | optional));
         if (entry.Alias is { } alias)
         {
@@ -167,7 +168,13 @@ internal sealed class StoredJournal(UInt128 place)
         var change = fields.HasFlag(Fields.Change)
             ? new JournalChange(reader.ReadString(), reader.Read7BitEncodedInt64(), reader.Read7BitEncodedInt64())
             : null;
-        var entry = new JournalEntry(id, change, Reply: null) { Alias = alias, Overlap = overlap, FollowsEqual = fields.HasFlag(Fields.FollowsEqual) };
+        var entry = new JournalEntry(id, change, Reply: null)
+        {
+            Alias = alias,
+            Overlap = overlap,
+            FollowsEqual = fields.HasFlag(Fields.FollowsEqual),
+            IsReopened = fields.HasFlag(Fields.Reopened),
+        };
         if (fields.HasFlag(Fields.Result))
             return entry with { Reply = new RoomReply(Id: default, RoomStatus.Done, reader.ReadBlock()) };
         var refusal = fields.HasFlag(Fields.Refusal)

@@ -63,6 +63,7 @@ public class NestedCallsSpecs
 
     [Theory]
     [InlineData("03")]
+    [InlineData("83")]
     [InlineData("63" + "01" + "04")]
     [InlineData("13" + "0000000000000000" + "0800000000000000" + "0000000000000000" + "0900000000000000")]
     public void A_stored_journal_never_changes_its_form(string fields)

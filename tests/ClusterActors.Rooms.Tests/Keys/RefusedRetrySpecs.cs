@@ -1,0 +1,80 @@
+namespace ClusterActors.Rooms.Tests;
+
+/// <summary>The retry of a run that has failed with the refusal of an inner call, and has changed another room after that refusal.</summary>
+public sealed class RefusedRetrySpecs
+{
+    private static readonly Increment Increment = new();
+
+    private int _runs;
+    private int _tries;
+
+    [Theory]
+    [InlineData("call", 1)]
+    [InlineData("call", 3)]
+    [InlineData("query", 1)]
+    [InlineData("call that changes another room", 1)]
+    public async Task A_retry_sends_the_refused_calls_of_parallel_branches_again(string kind, int branches)
+    {
+        await using var rooms = new RoomHarness();
+        var reserve = rooms.Script.Step(async (stock, cancel) =>
+        {
+            if (kind == "call that changes another room")
+                await stock.Other("log").CallAsync(Increment, cancel);
+            RefuseFirst(branches);
+            return kind == "query" ? "1" : $"{stock.Add()}";
+        });
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            var stocks = Enumerable.Range(0, branches).Select(index => room.Other($"stock-{index}"));
+            var reserved = Task.WhenAll(stocks.Select(stock => kind == "query"
+                ? stock.CallAsync(new RunQuery(reserve.Step), cancel)
+                : stock.CallAsync(reserve, cancel)));
+
+            // The first run is slower than the refusals.
+            if (++_runs == 1)
+                await Record.ExceptionAsync(() => reserved);
+            await room.Other("bill").CallAsync(Increment, cancel);
+            return string.Concat(await reserved);
+        });
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+        await rooms.StopRoomsAsync();
+
+        var reply = await rooms.Room.CallOnceAsync(order, "k");
+
+        Assert.Equal((new string('1', branches), 2 * branches, 1), (reply, _tries, await rooms["bill"].CallAsync(new Count())));
+    }
+
+    [Fact]
+    public async Task A_retry_gets_the_refusal_again_if_the_first_run_has_paid_a_refund_for_it()
+    {
+        await using var rooms = new RoomHarness();
+        var reserve = rooms.Script.Step(_ => RefuseFirst(1));
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            try
+            {
+                return await room.Other("stock").CallAsync(reserve, cancel);
+            }
+            catch (RoomException)
+            {
+                await room.Other("refund").CallAsync(Increment, cancel);
+                throw;
+            }
+        });
+
+        for (var attempt = 0; attempt < 3; attempt++)
+        {
+            var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+            Assert.Equal((RoomError.Refused, "busy"), (failure.Error, failure.Code));
+            await rooms.StopRoomsAsync();
+        }
+
+        Assert.Equal((1, 1), (_tries, await rooms["refund"].CallAsync(new Count())));
+    }
+
+    private void RefuseFirst(int count)
+    {
+        if (Interlocked.Increment(ref _tries) <= count)
+            throw new RoomException(RoomError.Refused, "Busy.") { Code = "busy" };
+    }
+}
