@@ -27,6 +27,8 @@ public sealed class BrowserTab : IDisposable
         var tab = new BrowserTab();
         await tab._tools.ConnectAsync(new Uri((string)target!["webSocketDebuggerUrl"]!), limit.Token);
         await tab.HoldsAsync("location.href !== 'about:blank' && document.readyState === 'complete'");
+        if (await tab.RunAsync("location.protocol") == "chrome-error:")
+            Assert.Fail($"The browser could not load {page}: {await tab.RunAsync("document.body.innerText")}");
         return tab;
     }
 
