@@ -20,6 +20,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests;
 
 /// <summary>What a real hub tells a command of its outcome, and for which user it runs.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class CommandOutcomeSpecs(CommandOutcomeSpecs.Shop shop) : IClassFixture<CommandOutcomeSpecs.Shop>
 {
     /// <summary>Adds to a purse. With 0 it only reads, and with less it is refused.</summary>

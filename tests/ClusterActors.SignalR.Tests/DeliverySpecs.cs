@@ -66,15 +66,21 @@ public abstract class DeliverySpecs(HubServers fleet) : IAsyncLifetime
     }
 
     [Collection(nameof(SharedFleet))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class On_the_own_transport(HubFleet fleet) : In_a_fleet(fleet);
 
     [Collection(nameof(SharedWebServers))]
     public sealed class On_Kestrel(WebFleet fleet) : In_a_fleet(fleet);
 
     [Collection(nameof(SharedWebServers))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class On_both_kinds_of_worker(MixedFleet fleet) : In_a_fleet(fleet);
 
     [Collection(nameof(SharedWebServers))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class On_plain_SignalR(PlainServer fleet) : DeliverySpecs(fleet);
 
     private readonly string _group = $"group {Guid.NewGuid()}";

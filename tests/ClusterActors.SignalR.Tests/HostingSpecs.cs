@@ -59,6 +59,8 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_standalone_node_applies_the_fallback_policy_and_a_custom_user_id()
     {
         using var host = _hosts.Build(
@@ -87,6 +89,8 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_that_is_manager_and_worker_serves_clients_without_a_redirect_and_allocates_them_after_its_election()
     {
         var cluster = FreePort.Next();
@@ -170,6 +174,8 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Cookies_authenticate_only_listed_or_same_host_origins_and_an_expired_ticket_closes_the_connection()
     {
         using var host = _hosts.Build(
@@ -199,6 +205,8 @@ public sealed class HostingSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_tokens_of_the_node_satisfy_a_hub_without_any_authentication_scheme_and_the_hub_pings()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -86,6 +86,8 @@ public class KestrelSpecs(WebFleet fleet)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_group_message_arrives_before_the_result_of_the_call_that_sent_it()
     {
         using var client = await RawHubClient.ConnectAsync($"{fleet.Worker(0)}/test");
@@ -156,6 +158,8 @@ public class KestrelSpecs(WebFleet fleet)
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_operator_sees_a_client_in_the_report_and_the_search_and_disconnects_it_for_good()
     {
         await using var client = await HubClient.ConnectAsync($"{fleet.Worker(1)}/test", HubFleet.TokenOf("mallory"), reconnects: true);

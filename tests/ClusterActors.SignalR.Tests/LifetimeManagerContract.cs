@@ -13,6 +13,8 @@ namespace ClusterActors.SignalR.Tests;
 public abstract class LifetimeManagerContract(HubServers servers) : IAsyncLifetime
 {
     [Collection(nameof(SharedFleet))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class On_the_own_transport(HubFleet servers) : LifetimeManagerContract(servers);
 
     [Collection(nameof(SharedWebServers))]

@@ -185,6 +185,8 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_client_with_Newtonsoft_reads_derived_entries_from_a_server_without_it()
     {
         await using var connection = new HubConnectionBuilder().WithUrl($"{_app.Urls.Single()}/scripted").AddNewtonsoftJsonProtocol().Build();
@@ -319,6 +321,8 @@ public sealed class LiveClientSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_status_follows_a_refused_stream_an_expired_login_and_a_final_close()
     {
         await using var connection = CreateConnection();

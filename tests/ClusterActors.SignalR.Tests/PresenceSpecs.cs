@@ -8,6 +8,8 @@ namespace ClusterActors.SignalR.Tests;
 public abstract class PresenceSpecs(HubServers fleet)
 {
     [Collection(nameof(SharedFleet))]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class On_the_own_transport(HubFleet fleet) : PresenceSpecs(fleet);
 
     [Collection(nameof(SharedWebServers))]

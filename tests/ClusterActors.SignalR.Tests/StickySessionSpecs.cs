@@ -72,6 +72,8 @@ public sealed class StickySessionSpecs(BalancedFleet fleet) : IClassFixture<Bala
     [InlineData("", 0, "connectionId")]
     [InlineData("?negotiateVersion=1", 1, "connectionToken")]
     [InlineData("?negotiateVersion=7&useStatefulReconnect=true", 1, "connectionToken")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_negotiation_offers_only_WebSockets_and_creates_no_connection(string query, int version, string tokenName)
     {
         var before = fleet.Logs.Count(line => line.Contains("New connection", StringComparison.Ordinal));

@@ -117,6 +117,8 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
     [RelayTheory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_missing_connection_and_a_limit_are_reported_to_the_caller(bool isRemote)
     {
         var groups = SenderFor(isRemote).Host.Groups;
@@ -206,6 +208,8 @@ public sealed class ConnectionIdSpecs(SharedFleet shared) : IClassFixture<Shared
     }
 
     [RelayFact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_stream_waits_for_a_paused_reader_and_everything_arrives()
     {
         const int Pieces = 1000;

@@ -34,6 +34,8 @@ public sealed class ApplicationStartSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_host_that_never_runs_can_use_the_store_and_releases_it_when_it_is_disposed()
     {
         for (var run = 1; run <= 2; run++)
@@ -45,6 +47,8 @@ public sealed class ApplicationStartSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_single_instance_serves_the_store_when_its_previous_process_has_stopped()
     {
         using var previous = Build();
@@ -94,6 +98,8 @@ public sealed class ApplicationStartSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_instance_of_a_fleet_starts_when_its_folder_is_released()
     {
         using var host = Build(JoinAbsentFleet);

@@ -7,6 +7,8 @@ namespace ClusterActors.Actors.Tests.Hosting;
 public sealed class LeaveSpecs
 {
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Manager_links_are_closed_before_client_connections()
     {
         using var manager = new ManagerStub();
@@ -26,6 +28,8 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Every_client_gets_close_1001_and_every_port_is_closed()
     {
         var handler = new ScriptedHandler(neverBlocks: false);
@@ -50,6 +54,8 @@ public sealed class LeaveSpecs
     [Theory]
     [InlineData("auto")]
     [InlineData("threads")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_handler_is_notified_of_every_client_disconnect(string execution)
     {
         var handler = new ScriptedHandler(neverBlocks: true);
@@ -121,6 +127,8 @@ public sealed class LeaveSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_manager_sees_that_a_server_has_left()
     {
         await using var manager = await TestNode.StartManagerAsync("node = manager-1");

@@ -56,6 +56,8 @@ public sealed class VitalActorSpecs
     public Task A_node_also_ends_without_an_actor_that_its_shutdown_needs(string path) => A_node_ends_and_names_the_actor_that_has_stopped(path);
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_node_ends_when_an_actor_of_its_membership_has_stopped()
     {
         var systems = new MembershipSystems();

@@ -10,6 +10,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Testing;
 
 /// <summary>What those who write handlers test with.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class TestWorkerSpecs
 {
     private sealed class Curt : IGreetings

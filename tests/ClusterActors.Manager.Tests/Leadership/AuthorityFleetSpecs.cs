@@ -7,6 +7,8 @@ using ClusterActors.Protocol.Messages;
 namespace ClusterActors.Manager.Tests.Leadership;
 
 /// <summary>Several nodes decide who commands: elections, handovers, takeovers, and what operators are told of them.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class AuthorityFleetSpecs : IAsyncLifetime
 {
     private static readonly string[] Three = ["m:1", "m:2", "m:3"];
@@ -35,8 +37,6 @@ public sealed class AuthorityFleetSpecs : IAsyncLifetime
     [Theory]
     [InlineData(20)]
     [InlineData(60)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task The_voters_adopt_a_new_lease_when_the_last_one_has_restarted_with_it(int seconds)
     {
         var (nodes, before) = (await ManagersAsync(), _fleet.Lease);

@@ -12,6 +12,8 @@ namespace ClusterActors.Node.Tests.Manual;
 /// statements can use the variables of <see cref="Surroundings"/>. To exempt a block that needs a package which the tests
 /// do not reference, put <c>&lt;!-- not compiled: needs Package.Name --&gt;</c> above it.
 /// </remarks>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed partial class CSharpExampleSpecs : IDisposable
 {
     private const string UsualUsings = """
@@ -64,8 +66,6 @@ public sealed partial class CSharpExampleSpecs : IDisposable
 
     [Theory]
     [MemberData(nameof(Pages))]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public void The_examples_compile(string page) => Compile(ManualPage.At(page));
 
     [Theory]

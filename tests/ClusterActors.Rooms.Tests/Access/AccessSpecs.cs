@@ -10,6 +10,8 @@ using static ClusterActors.Rooms.Tests.ClubRoom;
 
 namespace ClusterActors.Rooms.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class AccessSpecs
 {
     private static readonly RoomKey Key = new("club", "a");

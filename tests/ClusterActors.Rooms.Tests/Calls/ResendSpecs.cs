@@ -13,6 +13,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>When a caller repeats a call. The test is its router, and moves its clock.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ResendSpecs : IRoomRouter, IAsyncLifetime
 {
     private const int Step = 50;

@@ -11,6 +11,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Each entry begins with a text in brackets, so that a test can look for it in the store.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public partial class HistoryEditSpecs
 {
     /// <summary>What a page does with the changes, through any number of connections.</summary>
@@ -85,8 +87,6 @@ public partial class HistoryEditSpecs
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Pages_and_the_store_have_exactly_the_current_texts_after_edits_failed_writes_and_restarts(int seed)
     {
         await using var rooms = new RoomHarness();
@@ -246,8 +246,6 @@ public partial class HistoryEditSpecs
     [InlineData("halve")]
     [InlineData("trim")]
     [InlineData("delete")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_late_write_of_a_replaced_actor_does_not_bring_erased_text_back(string change)
     {
         for (var allowed = 0; allowed < 5; allowed++)

@@ -113,6 +113,8 @@ public sealed partial class ShapeCheckSpecs
     private readonly MemoryRoomStore _store = new();
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_renamed_member_fails_the_start_until_that_very_change_is_accepted()
     {
         await SaveAsync(new Credit());
@@ -140,6 +142,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_running_release_opens_the_rooms_of_a_newer_one()
     {
         await using var old = await StartAsync<ShopRoom<Card>>();
@@ -158,6 +162,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_type_without_rooms_is_not_checked_and_its_earlier_releases_can_come_back()
     {
         Assert.Null(await RefusalOfAsync<ShopRoom<Credit>>());
@@ -194,6 +200,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task An_accepted_removal_from_the_items_of_a_list_blocks_no_save()
     {
         await SaveAsync(new Chat<Line>([new("a"), new("b")]));
@@ -205,6 +213,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Calls_jobs_and_entries_are_checked_too()
     {
         await using (var rooms = await StartAsync<BillingRoom<SetCents>>())
@@ -242,6 +252,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_first_start_with_shapes_finds_a_rename_in_the_stored_rooms()
     {
         await StoreAsync(RecordOf("""{"balance":100}"""));
@@ -269,6 +281,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task It_starts_if_a_migration_reads_the_stored_rooms()
     {
         await StoreAsync(RecordOf("""{"balance":100}"""));
@@ -277,6 +291,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_room_that_arrives_later_with_a_member_of_no_shape_is_unreadable_until_that_is_accepted()
     {
         Assert.Null(await RefusalOfAsync<ShopRoom<Renamed>>());
@@ -414,6 +430,8 @@ public sealed partial class ShapeCheckSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Only_the_release_that_has_last_run_on_a_worker_serves_while_the_shapes_cannot_be_read()
     {
         using var folder = new TemporaryFiles();

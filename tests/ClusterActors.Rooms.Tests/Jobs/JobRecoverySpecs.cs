@@ -11,6 +11,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Rooms.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class JobRecoverySpecs
 {
     private static readonly TimeSpan Step = TimeSpan.FromSeconds(1);

@@ -14,6 +14,8 @@ namespace ClusterActors.Rooms.Tests;
 
 /// <summary>State, calls and replies come back as they were, or fail with the name of the member.</summary>
 [SuppressMessage("Performance", "CA1852", Justification = "Types that are not sealed are what is tested.")]
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class RoundTripSpecs
 {
     private sealed record Put<T>(T Value) : IRoomCall;

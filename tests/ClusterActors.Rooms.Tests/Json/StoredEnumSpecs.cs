@@ -13,6 +13,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>An enum's members can be added, removed and reordered without changing the meaning of what is stored.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class StoredEnumSpecs
 {
     private enum Role

@@ -8,6 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Text counts as UTF-8, and keys stay those of version 0.11, which escaped it.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class TextSpecs
 {
     private sealed record Note(string Text, DateTimeOffset At) : IRoomCall<int>;

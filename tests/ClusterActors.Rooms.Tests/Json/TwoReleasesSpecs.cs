@@ -11,6 +11,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>The running code meets states and calls of another release.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class TwoReleasesSpecs
 {
     private sealed record Player(int Id, int Score = 0);

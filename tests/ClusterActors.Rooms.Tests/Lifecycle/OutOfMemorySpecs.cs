@@ -4,6 +4,8 @@ using System.Text.Json.Serialization;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>A lasting lack of memory is <see cref="RoomError.Overloaded"/> wherever it hits a call. The call takes effect at most once.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class OutOfMemorySpecs
 {
     /// <summary>Fails to write or to read a text if <see cref="Failing"/> names the operation and that text.</summary>
@@ -89,8 +91,6 @@ public sealed class OutOfMemorySpecs
     [InlineData("read call")]
     [InlineData("write state")]
     [InlineData("write reply")]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_lack_of_memory_in_the_serializer_saves_nothing(string failing)
     {
         await using var rooms = Start();

@@ -50,6 +50,8 @@ public class RoomFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_call_whose_reply_was_lost_gets_the_same_reply_from_the_next_actor()
     {
         var store = new MemoryRoomStore();
@@ -136,6 +138,8 @@ public class RoomFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_slow_call_that_is_resent_runs_once()
     {
         await using var rooms = new RoomHarness();
@@ -327,6 +331,8 @@ public class RoomFailureSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Every_increment_counts_once_with_two_instances_a_lossy_network_and_a_failing_store()
     {
         var store = new MemoryRoomStore();

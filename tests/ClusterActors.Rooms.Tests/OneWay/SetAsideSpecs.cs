@@ -151,6 +151,8 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_failing_call_is_set_aside_before_its_inner_calls_are_forgotten()
     {
         ((RoomRuntime)_room.Rooms).Options.MaxSendAttempts = 1000;
@@ -171,6 +173,8 @@ public sealed class SetAsideSpecs : IAsyncLifetime
     [Theory]
     [InlineData(999, 1, "1000 one-way calls to it")]
     [InlineData(3, 60_000, "262144 bytes")]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task The_backlog_of_a_failing_target_does_not_hold_back_other_targets(int count, int length, string limit)
     {
         var filler = new Run(new string('x', length));

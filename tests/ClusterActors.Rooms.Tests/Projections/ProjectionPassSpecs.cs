@@ -8,6 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class ProjectionPassSpecs
 {
     private const int Many = 2500;

@@ -10,6 +10,8 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace ClusterActors.Rooms.Tests;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public class ProjectionSpecs
 {
     private sealed class TextRows : IRoomProjection<string>

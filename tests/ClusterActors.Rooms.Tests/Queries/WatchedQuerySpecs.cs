@@ -8,6 +8,8 @@ using ClusterActors.TestSupport;
 namespace ClusterActors.Rooms.Tests.Queries;
 
 [SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync.")]
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class WatchedQuerySpecs : IAsyncLifetime
 {
     private readonly RoomHarness _rooms = new(services: services => services.AddRoom<LedgerRoom>().AddRoom<BumpedRoom>());
@@ -32,8 +34,6 @@ public sealed class WatchedQuerySpecs : IAsyncLifetime
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Each_watched_result_equals_a_fresh_run_after_random_calls_refusals_and_crashes(int seed)
     {
         var random = new Random(seed);

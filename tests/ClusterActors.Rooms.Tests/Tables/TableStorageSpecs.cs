@@ -13,6 +13,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Rooms.Tests;
 
 /// <summary>Each row begins with a text in brackets, so that a test can look for it in the store.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public partial class TableStorageSpecs
 {
     public sealed record Note(int Count) : IRoomCall<int>;
@@ -58,8 +60,6 @@ public partial class TableStorageSpecs
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_room_has_exactly_its_last_rows_after_failed_calls_failed_writes_and_restarts(int seed)
     {
         var clock = new FakeTimeProvider();

@@ -12,6 +12,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>The methods that a page uses for its calls and views. The specs send what live.js sends.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class OrderedCallSpecs(OrderedCallSpecs.Site site) : IClassFixture<OrderedCallSpecs.Site>
 {
     public sealed record Rename(string Title) : IRoomCall<string>;

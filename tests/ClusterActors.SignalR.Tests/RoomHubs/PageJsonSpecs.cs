@@ -11,6 +11,8 @@ using static ClusterActors.SignalR.Tests.RoomHubs.RoomHubSite;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>A value between a page and a room arrives as it is, or its request fails.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class PageJsonSpecs(Desk desk) : IClassFixture<Desk>
 {
     public sealed class Invitation(IEnumerable<string> guests)

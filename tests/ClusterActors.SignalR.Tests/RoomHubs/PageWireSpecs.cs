@@ -10,6 +10,8 @@ using Microsoft.Extensions.Options;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>After the hello, a room hub sends each outcome as data.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class PageWireSpecs(PageWireSpecs.Site site) : IClassFixture<PageWireSpecs.Site>
 {
     public sealed class StrictHub : RoomHub;

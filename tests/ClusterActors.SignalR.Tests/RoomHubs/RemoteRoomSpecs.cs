@@ -15,6 +15,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>The room object of the .NET client against real rooms. <see cref="RoomHistorySpecs"/> has the orders of events.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class RemoteRoomSpecs(RemoteRoomSpecs.Site site) : IClassFixture<RemoteRoomSpecs.Site>, IDisposable
 {
     public enum Ink
@@ -97,8 +99,6 @@ public sealed class RemoteRoomSpecs(RemoteRoomSpecs.Site site) : IClassFixture<R
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Calls_take_effect_once_and_in_order_through_lost_replies_while_the_view_never_goes_back()
     {
         await using var connection = new HubConnectionBuilder()

@@ -10,6 +10,8 @@ using static ClusterActors.SignalR.Tests.RoomHubs.RoomHubSite;
 namespace ClusterActors.SignalR.Tests.RoomHubs;
 
 /// <summary>The rooms that a page reaches with <see cref="RoomIds.Under"/>.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TenantSpecs(Clubs clubs) : IClassFixture<Clubs>
 {
     private readonly string _id = Guid.NewGuid().ToString();

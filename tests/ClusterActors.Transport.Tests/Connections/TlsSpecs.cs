@@ -17,13 +17,19 @@ public abstract class TlsSpecs(TestEngine engine) : TlsContract(engine)
 {
     public sealed class With_epoll() : TlsSpecs(TestEngine.Epoll);
 
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class With_sockets() : TlsSpecs(TestEngine.Sockets);
 
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class With_epoll_and_a_public_certificate() : TlsSpecs(TestEngine.Epoll)
     {
         private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);
     }
 
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public sealed class With_sockets_and_a_public_certificate() : TlsSpecs(TestEngine.Sockets)
     {
         private protected override TlsRole Role { get; } = new TlsRole.Public(Certificate);

@@ -13,6 +13,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Web.Tests.Api;
 
 /// <summary>A backend pushes through a manager, which forwards, or through a worker.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class PushSpecs(PushFleet fleet) : IClassFixture<PushFleet>
 {
     private const string Bearer = $"Authorization: Bearer {PushFleet.PushSecret}";

@@ -10,6 +10,8 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace ClusterActors.Web.Tests.Applications;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class CacheSpecs : IAsyncLifetime
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
@@ -54,8 +56,6 @@ public sealed class CacheSpecs : IAsyncLifetime
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Reads_and_refreshes_extend_a_sliding_entry_up_to_its_absolute_expiry()
     {
         await Cache.SetAsync("used", [1], new() { SlidingExpiration = Minute, AbsoluteExpirationRelativeToNow = 3 * Minute });

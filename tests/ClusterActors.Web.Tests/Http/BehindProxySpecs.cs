@@ -6,6 +6,8 @@ using ClusterActors.Web.Tests.Harness;
 namespace ClusterActors.Web.Tests.Http;
 
 /// <summary>The requests of a browser at https://ops.example.com, as reverse proxies pass them on.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class BehindProxySpecs
 {
     private const string Secret = "a-secret-for-this-test";

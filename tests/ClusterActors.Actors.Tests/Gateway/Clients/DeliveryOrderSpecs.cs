@@ -5,6 +5,8 @@ using ClusterActors.Actors.Worker;
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
 /// <summary>What one call or thread sends to a client arrives in that order, whichever route each message takes.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class DeliveryOrderSpecs
 {
     private const int Rounds = 20;

@@ -12,6 +12,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Gateway.Clients;
 
 /// <summary>Business ports that speak TLS (section <c>tls</c>), with .NET's own TLS and WebSocket at the far end.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class TlsPortSpecs : IDisposable
 {
     private readonly TemporaryFiles _files = new();

@@ -46,6 +46,8 @@ public sealed class DialSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_manager_that_is_down_at_startup_is_connected_when_it_starts()
     {
         var port = FreePort.Next();
@@ -123,6 +125,8 @@ public sealed class DialSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_manager_that_is_silent_after_the_handshake_is_disconnected_and_redialed()
     {
         using var manager = new ManagerStub();
@@ -203,6 +207,8 @@ public sealed class DialSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_handshake_reply_with_the_wrong_key_closes_the_link()
     {
         using var manager = new ManagerStub();
@@ -245,6 +251,8 @@ public sealed class DialSpecs
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task A_manager_that_resets_every_link_is_redialed_each_time()
     {
         using var manager = new ManagerStub();

@@ -8,6 +8,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Gateway.Links;
 
 /// <summary>A worker with a secret, and the managers it dials (PROTOCOL.md section 6).</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class ProofSpecs : IDisposable
 {
     // The tests move the clock. A request that waits for TLS must not count as blocked output meanwhile.
@@ -101,8 +103,6 @@ public sealed class ProofSpecs : IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task A_manager_not_listed_in_compat_peers_is_always_dialed_with_TLS()
     {
         using var silent = new ManagerStub();

@@ -76,6 +76,8 @@ public sealed class KeyRotationSpecs : IDisposable
     }
 
     [Fact]
+    [Trait("Category", "Slow")]
+    [Trait("Category", "Gate")]
     public async Task Unknown_key_ids_cause_one_fetch_per_pause()
     {
         await using var node = await StartAsync(_provider.KeysUrl);

@@ -19,6 +19,8 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
 /// <summary>A link with a connection of its own to another worker. The test plays the transport, the region and that worker.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class LinkConnectionSpecs : ActorKit, IAsyncLifetime, IRoomReplyTarget, IBulkTransport
 {
     private sealed class Connection(IActorRef wire) : IBulkConnection

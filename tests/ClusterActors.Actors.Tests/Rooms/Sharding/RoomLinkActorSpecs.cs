@@ -19,6 +19,8 @@ using Cluster = Akka.Cluster.Cluster;
 namespace ClusterActors.Actors.Tests.Rooms.Sharding;
 
 /// <summary>A link in a real cluster of two. The test plays the region, and the link of the other worker.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class RoomLinkActorSpecs : ActorKit, IAsyncLifetime, IRoomReplyTarget
 {
     private static readonly Config Member = ConfigurationFactory.ParseString(

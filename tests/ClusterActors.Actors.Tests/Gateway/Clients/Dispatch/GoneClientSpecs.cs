@@ -7,6 +7,8 @@ using Microsoft.Extensions.Time.Testing;
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
 /// <summary>A client whose socket is gone while its messages wait for the handler.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class GoneClientSpecs
 {
     // With their overhead, so many short messages overfill the dispatcher's queue, and still fit into the socket's buffer.

@@ -9,6 +9,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace ClusterActors.Actors.Tests.Gateway.Clients.Dispatch;
 
 /// <summary>What holds for every call into a handler, in every execution mode.</summary>
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class HandlerCallSpecs
 {
     private sealed class CountingSource : IValueTaskSource

@@ -8,6 +8,8 @@ using static ClusterActors.Node.Tests.Operator.Backups.Files.ExportFiles;
 
 namespace ClusterActors.Node.Tests.Operator.Backups.Files;
 
+[Trait("Category", "Slow")]
+[Trait("Category", "Gate")]
 public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
 {
     private const string Saved = """{"format":1,"state":7}""";
@@ -299,8 +301,6 @@ public sealed class FleetImportSpecs : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    [Trait("Category", "Slow")]
-    [Trait("Category", "Gate")]
     public async Task Large_existing_values_are_confirmed_so_that_the_worker_keeps_answering()
     {
         var keys = Enumerable.Range(10, 20).Select(i => $"k{i}").ToArray();
