@@ -53,12 +53,9 @@ internal static class RunJournals
     /// <summary>Stores the outcomes that a turn has got before it failed. If it has changed no room, its retry begins afresh.</summary>
     public static void Fail(RoomContext context, LoadedRoom room, RoomOutbox outbox, RoomTurn turn, bool isAbandoned)
     {
-        if (turn.Nested is not { } calls)
-            return;
-        var journal = calls.Close(isAbandoned);
-        if (turn.Failure?.GetBaseException() is RoomException { Error: RoomError.Refused })
-            journal.ReopenRefusals();
-        if (!journal.HasNews || calls.Stored.Expires == 0)
+        if (turn.Failure?.GetBaseException() is RoomException { Error: RoomError.Refused } refusal)
+            turn.Nested?.Reopen(refusal);
+        if (turn.Nested is not { } calls || calls.Close(isAbandoned) is not { HasNews: true } journal || calls.Stored.Expires == 0)
             return;
         calls.Stored.Replace(room.Keys.Table, calls.Run.Key, journal.Summarize(), context.Node.Now);
         if (!journal.MayHaveEffects)

@@ -124,12 +124,13 @@ internal sealed class Journal
 
     public bool IsReopened(UInt128 id) => _entries[id].IsReopened;
 
-    /// <summary>Notes that this run has failed with a refusal. That can be the last one of any call, as after <see cref="Task.WhenAll(Task[])"/>.</summary>
-    public void ReopenRefusals()
+    /// <summary>Lets a retry send a call again if this was its last try, and it was refused for that reason.</summary>
+    public void Reopen(UInt128 id, string reason)
     {
-        var refused = _entries.Values.Where(entry => entry is { IsReopened: false, Reply.Status: not RoomStatus.Done } && !_entries.ContainsKey(entry.Id + 1));
-        foreach (var entry in refused.Where(entry => KeptOf(entry) == entry).ToList())
-            (_entries[entry.Id], HasNews) = (entry with { IsReopened = true }, true);
+        if (_entries.GetValueOrDefault(id) is not { IsReopened: false, Reply: { Status: not RoomStatus.Done } refusal } entry)
+            return;
+        if (refusal.Error == reason && !_entries.ContainsKey(id + 1) && KeptOf(entry) == entry)
+            (_entries[id], HasNews) = (entry with { IsReopened = true }, true);
     }
 
     /// <summary>Notes that this run has made a call.</summary>

@@ -81,11 +81,13 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private readonly NestedKeys _keys;
     private readonly ReplyOrder _order = new();
     private readonly List<(RoomKey Target, UInt128 Id)> _lasting = [];
+    private readonly List<(UInt128 Id, Task Reply)> _replies = [];
     private readonly List<Step> _held = [];
     private List<Step> _leaving = [];
     private Journal _journal;
     private Task _departures;
     private int _expiredHolds;
+    private bool _holdsRefusals = true;
     private bool _isClosed;
     private volatile bool _mayHaveEffects;
     private volatile bool _isSettled;
@@ -179,6 +181,17 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         }
     }
 
+    /// <summary>Notes that the run has failed with a refusal, which may be that of one of its calls.</summary>
+    /// <remarks>Later calls can have got the same one, because <see cref="Task.WhenAll(Task[])"/> throws only the first.</remarks>
+    public void Reopen(RoomException refusal)
+    {
+        lock (_lock)
+        {
+            foreach (var (id, _) in _replies.SkipWhile(call => call.Reply.Exception?.InnerException != refusal))
+                _journal.Reopen(id, refusal.Message);
+        }
+    }
+
     /// <summary>Ends the recording when the run has ended. The calls that have not been saved do not leave.</summary>
     /// <param name="isAbandoned">Whether the run's code is still going, or its room is lost. Further changes then fail too.</param>
     /// <returns>The journal.</returns>
@@ -194,6 +207,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
                 _ = LeaveAsync(Task.CompletedTask, Task.FromCanceled(new CancellationToken(canceled: true)), [.. _held, .. _leaving]);
             _held.Clear();
             _leaving.Clear();
+            _replies.Clear();
             _order.GiveUp();
             (_isClosed, _journal) = (true, new Journal([]));
             return journal;
@@ -257,7 +271,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         var mayBeForgotten = earlier is not null && MayBeForgotten(earlier, isGiven: call.Body.Envelope!.Key is not null);
         if (recorded is null && mayBeForgotten)
             return Task.FromException<TReply>(Diverged($"An earlier run has made {step.Call} without a result, and that room may have forgotten its key."));
-        if (recorded is not null && !mayBeForgotten && _journal.IsReopened(entry.Id))
+        if (recorded is not null && _holdsRefusals && !mayBeForgotten && _journal.IsReopened(entry.Id))
         {
             // The replies after it must not wait for it.
             _ = _order.Replay(step.Started, _journal.OverlapOf(entry.Id));
@@ -274,6 +288,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             reply = SendAsync<TReply>(call.IsQuery ? Run.EarlierSaves : _departures, step, call, cancellation);
         else
             reply = SendAsync<TReply>(step.Refusal is not null ? Hold(step) : call.IsQuery ? Follow(step) : Admit(step), step, call, cancellation);
+        _replies.Add((entry.Id, reply));
         if (_held.Count > 0 && _journal.Unrepeated is null)
         {
             _held.ForEach(Record);
@@ -397,15 +412,26 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     private async Task ExpireAsync(Step step, long milliseconds)
     {
         await _context.Clock.DelayAsync(TimeSpan.FromMilliseconds(milliseconds)).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        List<Step> expired = [step];
         lock (_lock)
         {
             if (!_held.Remove(step))
                 return;
-            step.Failure = step.Refusal ?? FailureOfHeld(step);
-            _expiredHolds++;
+            if (step.Refusal is null)
+            {
+                step.Failure = FailureOfHeld(step);
+                _expiredHolds++;
+            }
+            else
+            {
+                // What the run does about one refusal must not let the other refused calls leave.
+                expired.AddRange(_held.Where(held => held.Refusal is not null));
+                _held.RemoveAll(held => held.Refusal is not null);
+                _holdsRefusals = false;
+            }
         }
 
-        step.MayLeave.TrySetException(step.Failure);
+        expired.ForEach(each => each.MayLeave.TrySetException(each.Refusal ?? each.Failure!));
     }
 
     private async Task<TReply> SendAsync<TReply>(Task mayLeave, Step step, OutgoingCall call, CancellationToken cancellation)

@@ -45,15 +45,47 @@ public sealed class RefusedRetrySpecs
     }
 
     [Fact]
-    public async Task A_retry_gets_the_refusal_again_if_the_first_run_has_paid_a_refund_for_it()
+    public async Task A_retry_immediately_gets_a_refusal_that_has_not_ended_its_run()
     {
         await using var rooms = new RoomHarness();
-        var reserve = rooms.Script.Step(_ => RefuseFirst(1));
+        var reserve = rooms.Script.Step(_ => RefuseFirst(2));
         var order = rooms.Script.Step(async (room, cancel) =>
         {
+            var gift = room.Other("gift").CallAsync(reserve, cancel);
+            var isImmediate = gift.IsFaulted;
+            await Record.ExceptionAsync(() => gift);
+            await room.Other("bill").CallAsync(Increment, cancel);
+            await room.Other("stock").CallAsync(reserve, cancel);
+            return $"{isImmediate}";
+        });
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        Assert.Equal("True", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task A_retry_gets_the_refusal_again_if_the_first_run_has_paid_a_refund_for_it(int calls)
+    {
+        await using var rooms = new RoomHarness();
+        var reserve = rooms.Script.Step(_ => RefuseFirst(calls));
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            List<Task<string>> replies = [];
+            for (var index = 0; index < calls; index++)
+            {
+                // A retry makes the second call after the hold of the first has expired, and does not wait for it.
+                if (index > 0)
+                    await Record.ExceptionAsync(() => replies[0]);
+                replies.Add(room.Other($"stock-{index}").CallAsync(reserve, cancel));
+            }
+
             try
             {
-                return await room.Other("stock").CallAsync(reserve, cancel);
+                if (++_runs == 1)
+                    await Task.WhenAll(replies);
+                return await replies[0];
             }
             catch (RoomException)
             {
@@ -69,7 +101,7 @@ public sealed class RefusedRetrySpecs
             await rooms.StopRoomsAsync();
         }
 
-        Assert.Equal((1, 1), (_tries, await rooms["refund"].CallAsync(new Count())));
+        Assert.Equal((calls, 1), (_tries, await rooms["refund"].CallAsync(new Count())));
     }
 
     private void RefuseFirst(int count)
