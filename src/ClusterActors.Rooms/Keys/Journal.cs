@@ -124,12 +124,15 @@ internal sealed class Journal
 
     public bool IsReopened(UInt128 id) => _entries[id].IsReopened;
 
+    /// <summary>Returns whether a retry will know the reply to a call.</summary>
+    public bool KeepsReply(UInt128 id) => _entries.GetValueOrDefault(id) is { Reply: not null } entry && KeptOf(entry) == entry;
+
     /// <summary>Lets a retry send a call again if this was its last try, and it was refused for that reason.</summary>
     public void Reopen(UInt128 id, string reason)
     {
         if (_entries.GetValueOrDefault(id) is not { IsReopened: false, Reply: { Status: not RoomStatus.Done } refusal } entry)
             return;
-        if (refusal.Error == reason && !_entries.ContainsKey(id + 1) && KeptOf(entry) == entry)
+        if (refusal.Error == reason && !_entries.ContainsKey(id + 1) && KeepsReply(id))
             (_entries[id], HasNews) = (entry with { IsReopened = true }, true);
     }
 

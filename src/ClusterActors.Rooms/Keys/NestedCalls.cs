@@ -187,8 +187,9 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
     {
         lock (_lock)
         {
-            foreach (var (id, _) in _replies.SkipWhile(call => call.Reply.Exception?.InnerException != refusal))
-                _journal.Reopen(id, refusal.Message);
+            var calls = _replies.SkipWhile(call => call.Reply.Exception?.InnerException != refusal).ToList();
+            if (calls.Count > 0 && _journal.KeepsReply(calls[0].Id))
+                calls.ForEach(call => _journal.Reopen(call.Id, refusal.Message));
         }
     }
 
@@ -202,7 +203,7 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
             var journal = _journal;
             if (isAbandoned)
                 _departures = Task.FromCanceled(new CancellationToken(canceled: true));
-            _held.ForEach(step => step.Failure = FailureOfHeld(step));
+            _held.ForEach(step => step.Failure ??= FailureOfHeld(step));
             if (_held.Count + _leaving.Count > 0)
                 _ = LeaveAsync(Task.CompletedTask, Task.FromCanceled(new CancellationToken(canceled: true)), [.. _held, .. _leaving]);
             _held.Clear();
@@ -291,8 +292,9 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
         _replies.Add((entry.Id, reply));
         if (_held.Count > 0 && _journal.Unrepeated is null)
         {
-            _held.ForEach(Record);
-            _held.Clear();
+            var released = _held.FindAll(held => held.Failure is null);
+            _held.RemoveAll(held => held.Failure is null);
+            released.ForEach(Record);
         }
 
         return reply;
@@ -419,14 +421,15 @@ internal sealed class NestedCalls : INestedCalls, INoSerializationVerificationNe
                 return;
             if (step.Refusal is null)
             {
-                step.Failure = FailureOfHeld(step);
+                step.Failure ??= FailureOfHeld(step);
                 _expiredHolds++;
             }
             else
             {
-                // What the run does about one refusal must not let the other refused calls leave.
+                // What the run does about the refusal must let no held call leave. New changes stay held, so that the run can cancel them first.
                 expired.AddRange(_held.Where(held => held.Refusal is not null));
                 _held.RemoveAll(held => held.Refusal is not null);
+                _held.ForEach(held => held.Failure = FailureOfHeld(held));
                 _holdsRefusals = false;
             }
         }

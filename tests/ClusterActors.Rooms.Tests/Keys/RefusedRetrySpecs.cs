@@ -104,6 +104,63 @@ public sealed class RefusedRetrySpecs
         Assert.Equal((calls, 1), (_tries, await rooms["refund"].CallAsync(new Count())));
     }
 
+    [Fact]
+    public async Task A_retry_does_not_make_a_change_that_the_refusal_has_prevented()
+    {
+        await using var rooms = new RoomHarness();
+        var reserve = rooms.Script.Step(_ => RefuseFirst(1));
+        var read = new RunQuery(rooms.Script.Step(_ => { }).Step);
+        var isShipmentCancelled = false;
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            using var stop = new CancellationTokenSource();
+            var reserved = room.Other("stock").CallAsync(reserve, cancel);
+
+            // This branch only gets that far while the refusal is held.
+            var shipped = ++_runs == 1 ? Task.CompletedTask : room.Other("ship").CallAsync(Increment, stop.Token);
+            await Record.ExceptionAsync(() => reserved);
+            await room.Other("refund").CallAsync(Increment, cancel);
+
+            // This query would leave after a released change.
+            await room.Other("ship").CallAsync(read, cancel);
+            await stop.CancelAsync();
+            isShipmentCancelled = await Record.ExceptionAsync(() => shipped) is OperationCanceledException;
+            return await reserved;
+        });
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        var failure = await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        Assert.Equal(("busy", true, 0), (failure.Code, isShipmentCancelled, await rooms["ship"].CallAsync(new Count())));
+    }
+
+    [Fact]
+    public async Task A_retry_holds_no_refusal_if_its_run_has_ended_with_one_that_no_change_has_followed()
+    {
+        await using var rooms = new RoomHarness();
+        var isBilled = RoomHarness.Gate();
+        var choose = rooms.Script.Step(_ => RefuseFirst(2));
+        var reserve = rooms.Script.Step(async (_, _) =>
+        {
+            await isBilled.Task;
+            RefuseFirst(2);
+            return "";
+        });
+        var order = rooms.Script.Step(async (room, cancel) =>
+        {
+            var reserved = room.Other("stock").CallAsync(reserve, cancel);
+            var gift = room.Other("gift").CallAsync(choose, cancel);
+            var isImmediate = gift.IsFaulted;
+            await Record.ExceptionAsync(() => gift);
+            await room.Other("bill").CallAsync(Increment, cancel);
+            isBilled.TrySetResult();
+            return $"{await reserved}{isImmediate}";
+        });
+        await Assert.ThrowsAsync<RoomException>(() => rooms.Room.CallOnceAsync(order, "k"));
+
+        Assert.Equal("True", await rooms.Room.CallOnceAsync(order, "k"));
+    }
+
     private void RefuseFirst(int count)
     {
         if (Interlocked.Increment(ref _tries) <= count)
