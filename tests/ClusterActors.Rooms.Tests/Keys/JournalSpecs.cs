@@ -132,12 +132,19 @@ public sealed class JournalSpecs : IAsyncLifetime
     public async Task A_retry_gets_the_replies_to_equal_parallel_calls_although_some_were_refused(string replies, string interruption)
     {
         var unsent = new Queue<string>(replies.Split(' '));
-        var take = _rooms.Script.Step((_, _) => unsent.Dequeue() == "yes"
-            ? Task.FromResult("")
-            : throw new RoomException(RoomError.Refused, "no"));
+
+        // A call that starts after the refusal of an equal one would be its next try.
+        var haveStarted = RoomHarness.Gate();
+        var take = _rooms.Script.Step(async (_, _) =>
+        {
+            await haveStarted.Task;
+            return unsent.Dequeue() == "yes" ? "" : throw new RoomException(RoomError.Refused, "no");
+        });
         var order = _rooms.Script.Step(async (room, cancel) =>
         {
-            var failures = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Record.ExceptionAsync(() => room.Other("b").CallAsync(take, cancel))));
+            var calls = Task.WhenAll(Enumerable.Range(0, 3).Select(_ => Record.ExceptionAsync(() => room.Other("b").CallAsync(take, cancel))));
+            haveStarted.TrySetResult();
+            var failures = await calls;
             await room.Other("c").CallAsync(Increment, cancel);
             return Interrupt(interruption, room) + string.Join(' ', failures.Select(failure => failure?.Message ?? "yes"));
         });

@@ -75,7 +75,7 @@ public sealed class RefusedRetrySpecs
             List<Task<string>> replies = [];
             for (var index = 0; index < calls; index++)
             {
-                // A retry makes the second call after the hold of the first has expired, and does not wait for it.
+                // A retry makes the second call after the hold of the first has expired, and waits for it only after the refund.
                 if (index > 0)
                     await Record.ExceptionAsync(() => replies[0]);
                 replies.Add(room.Other($"stock-{index}").CallAsync(reserve, cancel));
@@ -90,6 +90,7 @@ public sealed class RefusedRetrySpecs
             catch (RoomException)
             {
                 await room.Other("refund").CallAsync(Increment, cancel);
+                await Record.ExceptionAsync(() => Task.WhenAll(replies));
                 throw;
             }
         });
